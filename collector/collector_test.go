@@ -35,7 +35,12 @@ func led() lockwatch.Snapshot {
 			Datname: "plexsphere", Lock: "background-leader", Known: true, HasExpectedNames: true, Holders: 1, Waiters: 2,
 			Terms: 3, Unheld: 1500 * time.Millisecond, MultipleHolders: time.Second,
 			Handover: lockwatch.Histogram{Count: 2, Sum: 6.5, Buckets: map[float64]uint64{1: 1, 5: 1, 10: 2}},
-			Term: &lockwatch.Term{Start: eventTime().Add(-time.Minute), Holder: lockwatch.Holder{
+			Verdict:  lockwatch.VerdictLeads,
+			Leadership: lockwatch.Leadership{
+				Led: time.Hour, Leaderless: 9 * time.Second, Unknown: 4 * time.Second, Gaps: 1,
+				LastGap: lockwatch.Gap{Length: 7 * time.Second}, LastGapEnd: eventTime().Add(-time.Minute),
+			},
+			Term: &lockwatch.Term{Start: eventTime().Add(-time.Minute), LastSeen: eventTime(), Holder: lockwatch.Holder{
 				PID: 4711, ApplicationName: "plexsphere-a", Usename: "plexsphere", ClientAddr: "::1",
 				BackendStart: eventTime().Add(-time.Hour), Visible: true,
 			}},
@@ -98,6 +103,7 @@ func TestSharedLockIsNotHeldAndHeartbeatAgeCanBeZero(t *testing.T) {
 
 func TestMetricsOfAnUnheldLock(t *testing.T) {
 	snapshot := led()
+	snapshot.Locks[0].Verdict = lockwatch.VerdictFree
 	snapshot.Locks[0].Holders, snapshot.Locks[0].Waiters, snapshot.Locks[0].Term = 0, 0, nil
 	golden.Require(t, "unheld.golden", exposition(t, map[string]collector.Source{"default": fixed(snapshot)}))
 }

@@ -79,14 +79,18 @@ func targetMetrics() []metric[lockwatch.Snapshot] {
 		},
 		{
 			"leader_exporter_pg_locks_read_timestamp_seconds", gauge, always, nil,
-			"When a poll last read pg_locks, by the exporter's clock. Waiters, the heartbeat age and the number of locks " +
+			"When a poll last read pg_locks, by the exporter's clock. Waiters and the number of locks " +
 				"are as old as that. Absent before the first time.",
 			func(e emitter, t target) { e.timestamp(t.ReadAt) },
 		},
 	}
 }
 
-func lockMetrics() []metric[lockwatch.LockState] { //nolint:funlen // a table
+func lockMetrics() []metric[lockwatch.LockState] {
+	return append(leadershipMetrics(), holderMetrics()...)
+}
+
+func holderMetrics() []metric[lockwatch.LockState] { //nolint:funlen // a table
 	type lock = lockwatch.LockState
 	return []metric[lock]{
 		{
@@ -162,6 +166,58 @@ func lockMetrics() []metric[lockwatch.LockState] { //nolint:funlen // a table
 			"leader_lock_handover_duration_seconds", histogram, always, nil,
 			"Time from the end of a term to the start of the next one. Handovers during failed polls are not measured.",
 			func(e emitter, l lock) { e.histogram(l.Handover) },
+		},
+	}
+}
+
+func leadershipMetrics() []metric[lockwatch.LockState] {
+	type lock = lockwatch.LockState
+	return []metric[lock]{
+		{
+			"leader_lock_led", gauge, known, nil,
+			"1 if the holder leads. 0 if the lock is free, or if its holder does not lead, such as psql or a silent session.",
+			func(e emitter, l lock) {
+				if l.Verdict != "" { // another Source may not decide
+					e.value(boolToFloat(l.Verdict.Leads()))
+				}
+			},
+		},
+		{
+			"leader_lock_term_age_seconds", gauge, held, nil,
+			"For how long polls have seen the current term. Absent if the holder does not lead.",
+			func(e emitter, l lock) {
+				if l.Verdict.Leads() {
+					e.value(l.Term.LastSeen.Sub(l.Term.Start).Seconds())
+				}
+			},
+		},
+		{
+			"leader_lock_led_seconds_total", counter, always, nil, "Time in which polls saw a leader.",
+			func(e emitter, l lock) { e.value(l.Led.Seconds()) },
+		},
+		{
+			"leader_lock_leaderless_seconds_total", counter, always, nil,
+			"Time in which polls saw no leader, including healthy handovers.",
+			func(e emitter, l lock) { e.value(l.Leaderless.Seconds()) },
+		},
+		{
+			"leader_lock_unknown_seconds_total", counter, always, nil, "Time in which no poll saw the lock.",
+			func(e emitter, l lock) { e.value(l.Unknown.Seconds()) },
+		},
+		{
+			"leader_lock_gaps_total", counter, always, nil,
+			"Finished times without a leader that certainly lasted longer than 1.1 check intervals.",
+			func(e emitter, l lock) { e.value(float64(l.Gaps)) },
+		},
+		{
+			"leader_lock_last_gap_seconds", gauge, always, nil,
+			"How long the last finished time without a leader lasted at least. Of several close together, the longest.",
+			func(e emitter, l lock) { e.value(l.LastGap.Length.Seconds()) },
+		},
+		{
+			"leader_lock_last_gap_end_timestamp_seconds", gauge, always, nil,
+			"When a poll saw a leader after that gap, by the exporter's clock. 0 before the first gap.",
+			func(e emitter, l lock) { e.value(max(0, unixSeconds(l.LastGapEnd))) },
 		},
 	}
 }

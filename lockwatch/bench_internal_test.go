@@ -41,7 +41,7 @@ func BenchmarkPoll(b *testing.B) {
 			b.Fatal(err)
 		}
 		middle := time.Now()
-		if err := safesql.Ping(ctx, w.conn); err != nil {
+		if err := safesql.Ping(ctx, w.conn.PgConn); err != nil {
 			b.Fatal(err)
 		}
 		polls, ones = append(polls, middle.Sub(begin)), append(ones, time.Since(middle))

@@ -31,8 +31,19 @@ const (
 // errReceivedTooMuch ends a connection that has received more than maxReceived.
 var errReceivedTooMuch = fmt.Errorf("the server sent more than %d MiB on one connection", maxReceived>>20)
 
+// connection is a connection to the target, with everything that ends with it. On the next one, the role may have other
+// rights, and the server may be another.
+type connection struct {
+	*pgconn.PgConn
+	refused   []optional       // functions that the server refuses
+	statement string           // reads pg_locks, without refused
+	questions []question       // empty if the next poll has to read pg_locks
+	asking    safesql.Prepared // sends the questions
+	cannotAsk bool             // the server refuses questions
+}
+
 // connect opens a connection. It runs no statement, because each poll brings its own settings.
-func (w *Watcher) connect(ctx context.Context) (*pgconn.PgConn, error) {
+func (w *Watcher) connect(ctx context.Context) (*connection, error) {
 	w.follower.checkedAt = time.Now()
 	config, err := w.connConfig()
 	if err != nil {
@@ -52,7 +63,7 @@ func (w *Watcher) connect(ctx context.Context) (*pgconn.PgConn, error) {
 		safesql.Close(conn)
 		return nil, fmt.Errorf("the server is PostgreSQL %s: version %d or newer is required", version, minVersion)
 	}
-	return conn, nil
+	return &connection{PgConn: conn, statement: w.cfg.statement()}, nil
 }
 
 // connConfig returns a copy of the caller's configuration with the watcher's application_name, limits and TLS warning.
@@ -130,7 +141,7 @@ func isRemoteWithoutTLS(conn net.Conn) bool {
 // disconnect closes the connection, if there is one.
 func (w *Watcher) disconnect() {
 	if w.conn != nil {
-		safesql.Close(w.conn)
-		w.conn, w.questions = nil, nil
+		safesql.Close(w.conn.PgConn)
+		w.conn = nil
 	}
 }

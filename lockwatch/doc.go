@@ -10,6 +10,20 @@
 //	└──────┘ <───────────────────────────── └────┘ <┘
 //	    poll failed, or no poll for three intervals
 //
+// [LockState.Verdict] says whether the holder leads, and [Leadership] measures the gaps in which nobody does.
+//
+// # The next poll
+//
+// One function, plan, decides what a poll does. The budget keeps the readings of pg_locks within MaxDutyCycle:
+//
+//	is there a holder to ask for? ── no ──> wait for the budget and the backoff, then READ
+//	  │ yes
+//	is one gone, or another lock without one? ── yes ──> READ if the budget allows it, else ASK
+//	  │ no
+//	is the last reading 15 seconds old? ── yes ──> READ if the budget allows two readings, else ASK
+//	  │ no
+//	ASK, and decide again with the answers
+//
 // # Invariants
 //
 //   - I1: A Snapshot names a holder only if the last poll succeeded. Otherwise the holder is unknown.
@@ -17,8 +31,8 @@
 //   - I3: A term belongs to one backend. The Watcher recognizes a backend by its pid, its start time and the start time
 //     of the server. If the role cannot see when the backend started, the other two are enough.
 //   - I4: Ages and the times of terms come from the server's clock. The statement that reads the locks returns them.
-//   - I5: Time without a successful poll counts neither as held nor as unheld. A handover during that time is not
-//     measured.
+//   - I5: What a poll saw expires after three poll intervals. Time that no poll saw counts neither as led nor as a gap.
+//     A handover during that time is not measured.
 //   - I6: A term ends once. The first successful poll of its lock on the same cluster decides whether it continues.
 //     Polls of another cluster do not.
 //   - I7: The locks of a hot standby are ignored, because they are not the primary's.

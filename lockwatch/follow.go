@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
@@ -72,23 +70,23 @@ func (w *Watcher) follow(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.followTimeout())
 	defer cancel()
-	conn, found, err := w.reach(ctx)
+	conn, found, err := w.reach(ctx, w.conn.refused)
 	if err != nil {
-		if pgconnect.ShuttingDown(w.conn, err) != nil {
+		if pgconnect.ShuttingDown(w.conn.PgConn, err) != nil {
 			w.disconnect()
 		}
 		return
 	}
 	isBetter := w.follower.isBetter(found)
 	for i := 1; i < followAgreement && isBetter && !w.follower.current.inRecovery; i++ {
-		another, again, err := w.reach(ctx)
+		another, again, err := w.reach(ctx, w.conn.refused)
 		if err == nil {
-			safesql.Close(another)
+			safesql.Close(another.PgConn)
 		}
 		isBetter = err == nil && again.started.Equal(found.started)
 	}
 	if !isBetter {
-		safesql.Close(conn)
+		safesql.Close(conn.PgConn)
 		return
 	}
 	w.disconnect()
@@ -100,12 +98,12 @@ func (w *Watcher) follow(ctx context.Context) {
 func (c Config) followTimeout() time.Duration { return c.PollTimeout / 2 }
 
 // reach opens a connection and asks for the server that it leads to.
-func (w *Watcher) reach(ctx context.Context) (conn *pgconn.PgConn, found endpoint, err error) {
+func (w *Watcher) reach(ctx context.Context, refused []optional) (conn *connection, found endpoint, err error) {
 	if conn, err = w.connect(ctx); err != nil {
 		return nil, found, err
 	}
-	result, err := safesql.Query(ctx, conn,
-		withoutFunctions(w.cfg.settings()+"SELECT pg_postmaster_start_time(), pg_is_in_recovery()", w.refused))
+	result, err := safesql.Query(ctx, conn.PgConn,
+		withoutFunctions(w.cfg.settings()+"SELECT pg_postmaster_start_time(), pg_is_in_recovery()", refused))
 	if err == nil && len(result.Rows) != 1 {
 		err = errInvalidResponse
 	}
@@ -115,7 +113,7 @@ func (w *Watcher) reach(ctx context.Context) (conn *pgconn.PgConn, found endpoin
 		})
 	}
 	if err != nil {
-		safesql.Close(conn)
+		safesql.Close(conn.PgConn)
 		return nil, found, fmt.Errorf("ask for the server: %w", err)
 	}
 	return conn, found, nil

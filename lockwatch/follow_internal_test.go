@@ -97,7 +97,7 @@ func TestServerThatReturnsNoRowsIsAnError(t *testing.T) {
 		}
 		return config, err
 	}
-	if _, _, err := w.reach(t.Context()); !errors.Is(err, errInvalidResponse) {
+	if _, _, err := w.reach(t.Context(), nil); !errors.Is(err, errInvalidResponse) {
 		t.Errorf("%v, want %v", err, errInvalidResponse)
 	}
 }

@@ -41,8 +41,7 @@ func optionalFunctions() []optional {
 		},
 		{
 			"pg_stat_get_activity", `pg_stat_get_activity(coalesce(l.pid, 0))`,
-			`(SELECT l.pid, NULL::oid AS usesysid, NULL::text AS application_name, NULL::inet AS client_addr,
-				NULL::timestamptz AS backend_start, NULL::timestamptz AS state_change)`,
+			`json_populate_record(NULL::pg_stat_activity, json_build_object('pid', l.pid))`, // all other columns are NULL
 			`pg_stat_get_activity(pg_backend_pid())`, "the name, user and address of the holder are missing",
 		},
 		{
@@ -68,17 +67,17 @@ func (w *Watcher) findRefused(ctx context.Context, failure error) bool {
 	}
 	var refused []optional
 	for _, function := range optionalFunctions() {
-		_, err := safesql.Query(ctx, w.conn, w.cfg.settings()+"SELECT "+function.try)
+		_, err := safesql.Query(ctx, w.conn.PgConn, w.cfg.settings()+"SELECT "+function.try)
 		if isServerError(err) {
 			refused = append(refused, function)
 		} else if err != nil {
 			return false // the connection has failed
 		}
 	}
-	if slices.Equal(refused, w.refused) {
+	if slices.Equal(refused, w.conn.refused) {
 		return false
 	}
-	w.refused, w.statement = refused, withoutFunctions(w.cfg.statement(), refused)
+	w.conn.refused, w.conn.statement = refused, withoutFunctions(w.cfg.statement(), refused)
 	w.transitions.logRefused(refused)
 	return true
 }

@@ -52,13 +52,15 @@ func TestPollDoesWithoutFunctionsThatTheServerRefuses(t *testing.T) {
 			w.cfg.ConnConfig = func() (*pgx.ConnConfig, error) { return pgx.ParseConfig(db.DSN) }
 			w.transitions.logger = slog.New(slog.NewTextHandler(log, nil))
 			for range 2 {
-				s, err := w.Poll(t.Context())
+				err := w.poll(t.Context())
+				s := w.snapshot.Load()
 				if err != nil || s.InRecovery || s.Locks[0].Holder() == nil || s.Locks[0].Holder().PID != pid {
 					t.Fatalf("%v, %+v; want the leader", err, s)
 				}
-				if len(w.refused) != 1 || w.refused[0].name != function.name {
-					t.Errorf("polls do without %v", w.refused)
+				if len(w.conn.refused) != 1 || w.conn.refused[0].name != function.name {
+					t.Errorf("polls do without %v", w.conn.refused)
 				}
+				w.disconnect()
 			}
 			if got := strings.Count(log.String(), "function="+function.name); got != min(1, len(function.effect)) {
 				t.Errorf("%d lines:\n%s", got, log)

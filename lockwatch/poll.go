@@ -2,89 +2,103 @@ package lockwatch
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"strings"
-
-	"github.com/jackc/pgx/v5/pgconn"
-
-	"github.com/plexsphere/leader-exporter/internal/safesql"
+	"maps"
+	"time"
 )
 
-// withPollTimeout returns a context for one poll.
-func (c Config) withPollTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	timeout := fmt.Errorf("no answer within the poll timeout (%v): %w", c.PollTimeout, context.DeadlineExceeded)
-	return context.WithTimeoutCause(ctx, c.PollTimeout, timeout)
+// poll polls once and publishes the result.
+func (w *Watcher) poll(ctx context.Context) error {
+	w.follow(ctx)
+	timing := pollTiming{began: time.Now()}
+	bounded, cancel := w.cfg.withPollTimeout(ctx)
+	defer cancel()
+	reads := w.plan(false).reads
+	if !reads {
+		w.ask(bounded)
+		reads = w.plan(false).reads // a holder may be gone, or the connection
+	}
+	var result pollResult
+	var err error
+	if reads {
+		result, err = w.query(bounded)
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx) // the caller stopped the poll, so the target has not failed
+	}
+	next := *w.snapshot.Load()
+	timing.at, timing.validity = time.Now(), next.validity
+	next.At, next.Changes = timing.at, nil
+	if reads {
+		err = w.record(&next, result, timing, err)
+	} else {
+		w.locks.confirm(w.conn.questions, timing)
+	}
+	w.locks.expire(timing)
+	next.Err, next.Interval = err, w.plan(reads).wait
+	w.publish(next, timing.took())
+	return err
 }
 
-// query reads pg_locks. The connection may have ended since the last poll, for example through the server's
-// idle_session_timeout. In that case, query tries once more on a new connection.
-func (w *Watcher) query(ctx context.Context) (pollResult, error) {
-	wasKept := w.conn != nil
-	got, err := w.queryOnce(ctx)
-	if err != nil && wasKept && ctx.Err() == nil {
-		got, err = w.queryOnce(ctx)
-	}
-	return got, err
+// pollTiming says when a poll ran, by this machine's clock.
+type pollTiming struct {
+	began, at time.Time     // its start and its end
+	validity  time.Duration // how long the results of earlier polls count
 }
 
-// queryOnce connects if necessary, and sends the statement. After an error, it closes the connection.
-func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
-	defer func() {
-		if err != nil {
-			w.disconnect()
-		}
-	}()
-	if w.conn == nil {
-		if w.conn, err = w.connect(ctx); err != nil {
-			return pollResult{}, err
-		}
-		w.refused, w.cannotAsk, w.statement = nil, false, w.cfg.statement() // the role may have more rights now
+func (t pollTiming) took() time.Duration { return t.at.Sub(t.began) }
+
+// plan returns the next step.
+func (w *Watcher) plan(hasRead bool) step {
+	s := situation{budget: w.budget, backoff: w.backoff.wait, hasRead: hasRead}
+	if w.conn != nil {
+		s.canAsk, s.isSearching = len(w.conn.questions) > 0, w.locks.isSearching(w.conn.questions)
 	}
-	result, err := safesql.Query(ctx, w.conn, w.statement)
-	if err != nil && w.findRefused(ctx, err) {
-		result, err = safesql.Query(ctx, w.conn, w.statement)
+	return plan(s, time.Now())
+}
+
+// record stores what a poll read from pg_locks. The error is the reason why the state of the locks is unknown.
+func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, err error) error {
+	if err == nil {
+		w.budget.spend(timing.began, costOf(result, timing.took()))
+		w.transitions.logBudget(w.budget)
+	}
+	isKnown := err == nil && !result.inRecovery
+	next.Changes = w.locks.update(result, isKnown, timing)
+	if isKnown {
+		err = w.locks.checkDatabases()
+	}
+	before := w.backoff
+	if w.backoff = before.after(err, w.cfg.PollInterval); w.backoff.delay == maxDelay && before.delay < maxDelay {
+		w.transitions.logRefusal(maxDelay)
+	}
+	if w.conn != nil {
+		w.conn.setQuestions(w.locks.questions(), result.backendPID)
 	}
 	if err != nil {
-		return pollResult{}, explainClosed(err, w.conn.Conn())
+		next.Failures = maps.Clone(next.Failures)
+		next.Failures[reasonOf(err)]++
+		return err
 	}
-	got, err = parseResult(result.Rows)
-	if err == nil && got.backendPID != w.conn.PID() {
-		w.transitions.warnPooler()
-	}
-	return got, err
+	next.InRecovery, next.ServerLocks, next.ReadAt = result.inRecovery, result.locks, next.At
+	w.follower.reached(endpoint{result.server.Started, result.inRecovery})
+	return nil
 }
 
-// connectError marks an error that occurred while connecting.
-type connectError struct{ error }
-
-func (e *connectError) Unwrap() error { return e.error }
-
-// The reasons why a poll fails.
-const (
-	reasonConnect    = "connect"    // no connection: wrong host or port, TLS, too many clients, unknown database
-	reasonAuth       = "auth"       // the server rejected the user (SQLSTATE class 28)
-	reasonTimeout    = "timeout"    // no answer within PollTimeout
-	reasonPermission = "permission" // the role lacks a right that polls need (SQLSTATE 42501)
-	reasonQuery      = "query"      // any other error of the statement
-)
-
-func reasonOf(err error) string {
-	var pgErr *pgconn.PgError
-	var connecting *connectError
-	isServer, isConnecting := errors.As(err, &pgErr), errors.As(err, &connecting)
-	switch {
-	case errors.Is(err, errInvalidResponse):
-		return reasonQuery
-	case isServer && strings.HasPrefix(pgErr.Code, "28"):
-		return reasonAuth
-	case isServer && pgErr.Code == "42501":
-		return reasonPermission
-	case isServer && pgErr.Code == "57014", errors.Is(err, context.DeadlineExceeded), pgconn.Timeout(err):
-		return reasonTimeout
-	case isConnecting, !isServer, strings.HasPrefix(pgErr.Code, "57P"), strings.HasPrefix(pgErr.Code, "08"):
-		return reasonConnect
-	default:
-		return reasonQuery
+// publish completes the snapshot of a poll and hands it to the readers.
+func (w *Watcher) publish(next Snapshot, took time.Duration) {
+	next.PollDuration = next.PollDuration.with(took)
+	next.lastPollTime, next.followTime = max(took, w.budget.cost), 0 // the next poll may read pg_locks
+	if next.Err == nil {
+		next.LastSuccess = next.At
+		if w.follower.schedule(next.Interval) {
+			next.followTime = w.cfg.followTimeout()
+		}
 	}
+	next.validity = staleAfter*w.cfg.PollInterval + next.lastPollTime
+	next.Locks = w.locks.states()
+	w.snapshot.Store(&next)
+	if w.cfg.OnSnapshot != nil {
+		w.cfg.OnSnapshot(next)
+	}
+	w.transitions.logPoll(next, w.locks.missingDatabases())
 }

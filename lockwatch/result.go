@@ -3,6 +3,7 @@ package lockwatch
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ type pollResult struct {
 	server     Server
 	inRecovery bool
 	locks      int64 // number of rows in pg_locks
+	rows       int   // number of rows in the result
 	databases  map[string]databaseResult
 	hasCurrent bool             // databases has the one that the connection uses
 	counted    map[session]bool // holders that are already counted
@@ -57,6 +59,7 @@ func parseResult(rows [][][]byte) (got pollResult, err error) {
 			return pollResult{}, fmt.Errorf("%w: row %d: %w", errInvalidResponse, i+1, err)
 		}
 	}
+	got.rows = len(rows)
 	return got, nil
 }
 
@@ -97,18 +100,40 @@ func (result *pollResult) addRow(r *row) error {
 		result.counted[id] = true
 		o.holders++
 	}
-	if !r.granted {
+	o.addRow(r)
+	database.locks[key] = o
+	return nil
+}
+
+// addRow adds a session that holds the lock or waits for it.
+func (o *observation) addRow(r *row) {
+	switch {
+	case !r.granted:
 		o.waiters++
-	}
-	if r.granted && r.mode == "ExclusiveLock" {
+	case r.mode == "ExclusiveLock":
 		o.holder, o.activity, o.term = new(r.holder), r.activity, r.term
-		o.activity.HasTerm = r.term != 0
+		o.activity.HasTerm, o.lastStatement, o.isBeginning = r.term != 0, r.lastStatement, r.isBeginning
 		o.sessionEnded = r.holder.PID != 0 && r.sessionPID == 0
 		o.holder.Visible = o.sessionEnded || !r.holder.BackendStart.IsZero()
 		if r.holder.PID == 0 {
 			o.holder.ApplicationName, o.holder.Usename, o.holder.Visible = preparedTransaction(r.gid), r.owner, true
 		}
+	case r.holder.PID == 0 || !r.transactionStart.IsZero():
+		o.sharedSince = append(o.sharedSince, r.transactionStart)
 	}
-	database.locks[key] = o
-	return nil
+}
+
+// observation returns what the poll saw of a lock in this database.
+//
+// A replica waits while transactions of earlier terms share the barrier. Those of its own term start after the last
+// statement with which it asked to begin.
+func (d databaseResult) observation(key lockkey.Key) observation {
+	o := d.locks[key]
+	if o.holder != nil {
+		o.holder = new(*o.holder) // another lock with the same key may expect other names
+	}
+	o.canAsk = o.term != 0 && d.isCurrent // other databases have locks of their own
+	o.waits = o.term != 0 && o.isBeginning &&
+		slices.ContainsFunc(d.locks[key.Barrier()].sharedSince, o.lastStatement.After)
+	return o
 }

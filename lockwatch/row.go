@@ -34,6 +34,9 @@ type row struct {
 	term       uint32 // objid of a term's lock that the session also holds, or 0
 	sessionPID uint32 // 0 if the session ended before its details were read
 
+	lastStatement, transactionStart time.Time
+	isBeginning                     bool // the last statement is one that package leader sends before a term begins
+
 	// The prepared transaction that holds the lock. If there is none, both are empty.
 	gid, owner string
 }
@@ -74,6 +77,9 @@ func (r *row) columns() []column {
 		{"p.gid", &r.gid, nullable},
 		{"pg_get_userbyid(p.ownerid)", &r.owner, nullable},
 		{"t.objid", &r.term, nullable},
+		{"a.state_change", &r.lastStatement, nullable},
+		{"a.xact_start", &r.transactionStart, nullable},
+		{"a.query LIKE ANY ('{%pg_try_advisory%,%xact_start%}')", &r.isBeginning, nullable},
 	}
 }
 

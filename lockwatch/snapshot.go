@@ -21,7 +21,7 @@ type Snapshot struct {
 	// MaxDutyCycle requires it, or if the server refuses the Watcher.
 	Interval time.Duration
 	// ReadAt is when a poll last read pg_locks, by this machine's clock. Zero before the first time. Polls in between only
-	// check that each known holder still has its lock. Everything else is as old as ReadAt, such as Waiters and Activity.
+	// ask for each known holder and its heartbeat. Everything else is as old as ReadAt, such as Waiters.
 	ReadAt time.Time
 	// InRecovery is true if the server is a hot standby. The locks of the primary are then unknown.
 	InRecovery bool
@@ -44,18 +44,24 @@ type Snapshot struct {
 	// Interval, it is the time between two polls.
 	lastPollTime time.Duration
 	followTime   time.Duration // how long the next poll may first spend on new connections
+	validity     time.Duration // how long the state of a lock counts after a poll saw it
 }
 
-// at returns the snapshot as it is at the given time. An old snapshot has an Err.
+// at returns the snapshot as it is at the given time. An old snapshot has an Err, and old states are Expired.
 func (s Snapshot) at(now time.Time) Snapshot {
 	age := now.Sub(s.At)
-	if s.Err != nil || age <= staleAfter*max(s.Interval, s.lastPollTime)+s.followTime {
+	isOld := age > staleAfter*max(s.Interval, s.lastPollTime)+s.followTime
+	validity := s.validity + s.followTime
+	hasExpired := func(l LockState) bool { return l.hasExpired(now, validity) }
+	if s.Err != nil || !isOld && !slices.ContainsFunc(s.Locks, hasExpired) {
 		return s
 	}
-	s.Err = fmt.Errorf("the last poll ended %v ago", age.Round(time.Millisecond))
+	if isOld {
+		s.Err, validity = fmt.Errorf("the last poll ended %v ago", age.Round(time.Millisecond)), 0
+	}
 	s.Locks = slices.Clone(s.Locks)
 	for i := range s.Locks {
-		s.Locks[i].setUnknown()
+		s.Locks[i].expire(now, validity)
 	}
 	return s
 }
@@ -72,6 +78,15 @@ type LockState struct {
 	// HolderGone is true if the last poll saw that the holder is gone, but may not read pg_locks yet to find the next one.
 	// Known is then false.
 	HolderGone bool
+	// Expired is true if no poll has seen the lock for three times PollInterval, plus the duration of a poll. That happens
+	// if MaxDutyCycle delays a reading of pg_locks. Known is then false.
+	Expired bool
+	// SeenAt is when a poll last saw the lock, by this machine's clock.
+	SeenAt time.Time
+
+	// Verdict says whether the holder leads. It is empty unless Known is true.
+	Verdict Verdict
+	Leadership
 
 	Holders  int      // number of sessions that hold the lock, in any mode
 	Waiters  int      // number of sessions that wait for the lock
@@ -92,6 +107,19 @@ type LockState struct {
 
 func (l *LockState) setUnknown() {
 	l.Known, l.HolderGone, l.Holders, l.Waiters, l.Activity, l.HeldElsewhere = false, false, 0, 0, Activity{}, nil
+	l.Verdict, l.Expired = "", false
+}
+
+func (l LockState) hasExpired(now time.Time, validity time.Duration) bool {
+	return l.Known && now.Sub(l.SeenAt) > validity
+}
+
+// expire makes the state unknown if it is too old.
+func (l *LockState) expire(now time.Time, validity time.Duration) {
+	if l.hasExpired(now, validity) {
+		l.setUnknown()
+		l.Expired = true
+	}
 }
 
 // Holder returns the session that holds the lock exclusively. It returns nil if there is none, or if it is unknown.

@@ -12,9 +12,9 @@ const settingsSQL = `SET LOCAL statement_timeout = %d; SET TRANSACTION READ ONLY
 SET LOCAL DateStyle = ISO; SET LOCAL TimeZone = UTC; SET LOCAL client_encoding = SQL_ASCII;
 `
 
-// pollSQL reads pg_locks once. It counts all rows, and keeps those that can belong to a watched lock. Then it looks up
-// the sessions of the kept rows. Of the locks of terms, it keeps only the pid and the objid, as one number: a session
-// can have any number of them.
+// pollSQL reads pg_locks once. It counts all rows, and keeps those that can belong to a watched lock or its barrier.
+// Then it looks up the sessions of the kept rows. Of the locks of terms, it keeps only the pid and the objid, as one
+// number: a session can have any number of them.
 //
 // The result has one row for each session and lock mode. A watched database without such a session has one row, in
 // which the columns of the lock are NULL. Other databases have rows only if a session holds a watched lock there.
@@ -27,10 +27,11 @@ FROM (
 	SELECT count(*) AS locks, (pg_control_system()).system_identifier,
 		array_agg(l) FILTER (
 			WHERE l.locktype = 'advisory' AND l.classid = ANY ('{%s}') AND l.objid = ANY ('{%s}')
+				OR l.locktype = 'advisory' AND l.classid = ANY ('{%[3]s}') AND l.objid = 0 AND l.mode = 'ShareLock'
 				OR l.pid IS NULL AND l.locktype = 'transactionid'
 		) AS watched,
 		array_agg(l.pid::int8 << 32 | l.objid::int8) FILTER (
-			WHERE l.locktype = 'advisory' AND l.classid = ANY ('{%s}') AND l.objid <> 0 AND l.objsubid = 1
+			WHERE l.locktype = 'advisory' AND l.classid = ANY ('{%[3]s}') AND l.objid <> 0 AND l.objsubid = 1
 				AND l.mode = 'ExclusiveLock' AND l.granted
 		) AS terms
 	FROM pg_locks AS l

@@ -9,7 +9,7 @@ import (
 
 // observation is what one successful poll saw of a lock.
 type observation struct {
-	at           time.Time // when the poll ended, by this machine's monotonic clock
+	pollTiming
 	queriedAt    time.Time // when the statement started, by the server's clock
 	serverNow    time.Time // when the server had read the locks, by its clock
 	server       Server
@@ -21,6 +21,11 @@ type observation struct {
 	canAsk       bool     // the connection can ask whether the lock of that term is free
 	elsewhere    []string // LockState.HeldElsewhere
 	sessionEnded bool     // the holder's session ended before the poll read its details, so only its PID is known
+
+	lastStatement time.Time   // of the holder, by the server's clock; zero if the role cannot see it
+	isBeginning   bool        // that statement is one that package leader sends before a term begins
+	waits         bool        // the holder waits for transactions of earlier terms
+	sharedSince   []time.Time // when the transactions started that share the lock; zero for a prepared one
 }
 
 // trackedLock follows one lock in one database from poll to poll.
@@ -28,30 +33,34 @@ type trackedLock struct {
 	key        lockkey.Key
 	state      LockState   // keeps its Term while polls fail
 	previous   observation // the last one on this cluster; zero if there is none
-	continuous bool        // no poll has failed since the previous observation
 	releasedAt time.Time   // when a poll saw that the last term had ended; zero if unknown
 	wasHeld    bool        // there was a term, maybe before this Watcher started
+	isOptional bool        // only AllDatabases includes the database
+	heartbeat  heartbeat
+	gaps       gapMeter
 }
 
-func newTrackedLock(datname string, lock Lock) *trackedLock {
-	return &trackedLock{key: lock.Key, state: LockState{
-		Datname:          datname,
-		Lock:             lock.Name,
-		HasExpectedNames: len(lock.ExpectedApplicationNames) > 0,
-		Handover:         newHistogram(0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 15, 20, 30, 60, 120, 300),
-	}}
+func newTrackedLock(datname string, lock Lock, checkInterval time.Duration) *trackedLock {
+	return &trackedLock{
+		key:        lock.Key,
+		isOptional: slices.Contains(lock.Databases, AllDatabases) && !slices.Contains(lock.Databases, datname),
+		heartbeat:  heartbeat{stated: lock.CheckInterval, assumed: checkInterval, isElection: isElection(lock.Key)},
+		state: LockState{
+			Datname:          datname,
+			Lock:             lock.Name,
+			HasExpectedNames: len(lock.ExpectedApplicationNames) > 0,
+			Handover:         newHistogram(0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 15, 20, 30, 60, 120, 300),
+		},
+	}
 }
 
-// setUnknown records that the last poll did not read the state of the lock.
-func (l *trackedLock) setUnknown() {
-	l.continuous, l.releasedAt = false, time.Time{}
-	l.state.setUnknown()
-}
+// isUnused reports whether nothing suggests that this database needs a leader.
+func (l *trackedLock) isUnused() bool { return l.isOptional && !l.wasHeld }
 
 // reset forgets earlier observations, because the connection now uses another cluster or database. It returns the open
 // term, if there is one. Later polls cannot see that term end.
 func (l *trackedLock) reset() *Term {
-	l.setUnknown()
+	l.state.setUnknown()
 	open := l.state.Term
 	l.previous, l.state.Term = observation{}, nil
 	return open
@@ -60,13 +69,22 @@ func (l *trackedLock) reset() *Term {
 // observe records an observation and returns the terms that ended or started. resumed are open terms from earlier
 // polls.
 func (l *trackedLock) observe(o observation, resumed ...Term) (changes []Term) {
-	if l.continuous {
+	if l.state.expire(o.at, o.validity); l.state.Known {
 		l.addTime(o.at.Sub(l.previous.at))
+	} else {
+		l.releasedAt = time.Time{}
 	}
 	changes = l.updateTerm(&o, resumed)
+	if l.state.Known && len(changes) == 0 && o.activity.HasTerm && !l.previous.lastStatement.IsZero() {
+		l.heartbeat.measure(o.lastStatement.Sub(l.previous.lastStatement))
+	}
+	verdict := l.verdict(o)
+	if !l.isUnused() {
+		l.gaps.observe(o, l.state.Verdict, verdict, &l.heartbeat)
+	}
 	l.state.Known, l.state.Holders, l.state.Waiters, l.state.Activity = true, o.holders, o.waiters, o.activity
-	l.state.HeldElsewhere, l.state.HolderGone = o.elsewhere, false
-	l.continuous, l.previous = true, o
+	l.state.HeldElsewhere, l.state.HolderGone, l.state.Expired = o.elsewhere, false, false
+	l.state.Verdict, l.state.SeenAt, l.previous = verdict, o.at, o
 	return changes
 }
 
@@ -96,7 +114,7 @@ func (l *trackedLock) updateTerm(o *observation, resumed []Term) (changes []Term
 			current = i
 		}
 	}
-	if l.continuous && l.state.Term != nil && current < 0 {
+	if l.state.Known && l.state.Term != nil && current < 0 {
 		l.releasedAt = o.at
 	}
 	for i, term := range open {

@@ -42,7 +42,7 @@ func playAfter(t *testing.T, resumed []Term, polls ...any) (state LockState, cha
 		}
 		got.server = on
 		// this machine's clock is an hour ahead
-		changes = append(changes, b.update(got, known, at.Add(time.Hour), time.Second)...)
+		changes = append(changes, b.update(got, known, pollAt(at.Add(time.Hour)))...)
 		at = at.Add(time.Second)
 	}
 	for _, last := range b.states() {
@@ -218,7 +218,7 @@ func TestHolderKeepsItsDetailsIfItEndsDuringThePoll(t *testing.T) {
 				t.Fatal(err)
 			}
 			got.serverNow = playStart().Add(time.Duration(i) * time.Second)
-			b.update(got, true, got.serverNow, time.Second)
+			b.update(got, true, pollAt(got.serverNow))
 		}
 		return b.states()[0]
 	}
@@ -268,7 +268,7 @@ func TestTimesOfTermsAreOrderedWhateverTheClockDoes(t *testing.T) {
 			}
 			got := of("db", clock, holder)
 			got.queryTime = time.Duration(random.IntN(3)) * time.Second
-			changes := b.update(got, random.IntN(5) > 0, at, time.Second)
+			changes := b.update(got, random.IntN(5) > 0, pollAt(at))
 			for _, state := range b.states() {
 				if state.Term != nil {
 					changes = append(changes, *state.Term)

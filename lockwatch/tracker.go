@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
@@ -64,12 +63,12 @@ func (t *lockTracker) resume(id lockID, server Server) (resumed []Term) {
 	return resumed
 }
 
-// update records a poll and returns the terms that ended or started. interval is the time between two polls. known is
-// false if the poll failed, or if the server is a hot standby, whose locks are not the primary's.
-func (t *lockTracker) update(result pollResult, known bool, at time.Time, interval time.Duration) (changes []Term) {
+// update records a poll and returns the terms that ended or started. known is false if the poll failed, or if the
+// server is a hot standby, whose locks are not the primary's.
+func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (changes []Term) {
 	if !known {
 		for _, lock := range t.locks {
-			lock.setUnknown()
+			lock.state.setUnknown()
 		}
 		return nil
 	}
@@ -90,17 +89,13 @@ func (t *lockTracker) update(result pollResult, known bool, at time.Time, interv
 			}
 			seen[id] = true
 			delete(t.missing, id)
-			o := database.locks[lock.Key]
-			if o.holder != nil {
-				o.holder = new(*o.holder) // another lock with the same key may expect other names
-			}
-			o.canAsk = o.term != 0 && database.isCurrent // other databases have locks of their own
+			o := database.observation(lock.Key)
 			if o.holders == 0 {
 				o.elsewhere = t.heldElsewhere(lock.Key, result)
 			}
-			o.at, o.serverNow, o.queriedAt, o.server = at, result.serverNow, result.serverNow.Add(-result.queryTime),
-				result.server
-			changes = append(changes, t.updateLock(id, o, staleAfter*interval+t.cfg.PollTimeout)...)
+			o.pollTiming, o.server = timing, result.server
+			o.serverNow, o.queriedAt = result.serverNow, result.serverNow.Add(-result.queryTime)
+			changes = append(changes, t.updateLock(id, o)...)
 		}
 	}
 	return append(changes, t.updateUnseen(result, seen)...)
@@ -120,21 +115,17 @@ func (t *lockTracker) heldElsewhere(key lockkey.Key, result pollResult) (names [
 	return names
 }
 
-// updateLock records what a poll saw of one lock. If the previous poll is older than maxGap, the state since then is
-// unknown. That happens, for example, if this process was paused.
-func (t *lockTracker) updateLock(id lockID, o observation, maxGap time.Duration) (changes []Term) {
+// updateLock records what a poll saw of one lock.
+func (t *lockTracker) updateLock(id lockID, o observation) (changes []Term) {
 	lock := t.locks[id]
 	if lock == nil {
-		lock = newTrackedLock(id.datname, t.cfg.Locks[id.lock])
+		lock = newTrackedLock(id.datname, t.cfg.Locks[id.lock], t.cfg.CheckInterval)
 		t.locks[id] = lock
 	}
 	if lock.previous.server.isOtherCluster(o.server) {
 		if open := lock.reset(); open != nil {
 			t.suspend(id, *open)
 		}
-	}
-	if lock.continuous && o.at.Sub(lock.previous.at) > maxGap {
-		lock.setUnknown()
 	}
 	if patterns := t.cfg.Locks[id.lock].ExpectedApplicationNames; o.holder != nil && !o.sessionEnded && len(patterns) > 0 {
 		o.holder.Foreign = !isExpected(o.holder.ApplicationName, patterns)
@@ -148,7 +139,7 @@ func (t *lockTracker) updateUnseen(result pollResult, seen map[lockID]bool) (cha
 		switch {
 		case seen[id]:
 		case t.missing[id]:
-			lock.setUnknown() // its counters continue when the database returns
+			lock.state.setUnknown() // its counters continue when the database returns
 		default: // the database was dropped, or the connection uses another one now
 			if open := lock.reset(); open != nil {
 				t.suspend(id, *open)
@@ -175,12 +166,6 @@ func (t *lockTracker) keepsWatching(id lockID, server Server) bool {
 		(t.locks[id] != nil || slices.ContainsFunc(t.suspended[id], func(term Term) bool {
 			return !term.isUnrelated(lock.Key, server)
 		}))
-}
-
-// isOptional reports whether only AllDatabases includes the database.
-func (t *lockTracker) isOptional(id lockID) bool {
-	databases := t.cfg.Locks[id.lock].Databases
-	return slices.Contains(databases, AllDatabases) && !slices.Contains(databases, id.datname)
 }
 
 // watches reports whether the configuration includes the database.
@@ -214,14 +199,28 @@ func (t *lockTracker) missingDatabases() []string {
 	return slices.Compact(names)
 }
 
-// states returns the state of each lock, ordered by Config.Locks and then by database name.
-func (t *lockTracker) states() []LockState {
-	ids := slices.SortedFunc(maps.Keys(t.locks), func(a, b lockID) int {
+// expire ends a poll. It marks the locks that no poll has seen for too long, and counts the time of the unknown ones.
+func (t *lockTracker) expire(timing pollTiming) {
+	for _, lock := range t.locks {
+		if lock.state.expire(timing.at, timing.validity); !lock.state.Known && !lock.isUnused() {
+			lock.gaps.count("", timing.at)
+		}
+	}
+}
+
+// ids returns all locks, ordered by Config.Locks and then by database name.
+func (t *lockTracker) ids() []lockID {
+	return slices.SortedFunc(maps.Keys(t.locks), func(a, b lockID) int {
 		return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.datname, b.datname))
 	})
-	states := make([]LockState, len(ids))
-	for i, id := range ids {
+}
+
+// states returns the state of each lock.
+func (t *lockTracker) states() []LockState {
+	states := make([]LockState, len(t.locks))
+	for i, id := range t.ids() {
 		states[i] = t.locks[id].state
+		states[i].Leadership = t.locks[id].gaps.Leadership
 	}
 	return states
 }

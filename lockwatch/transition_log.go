@@ -16,6 +16,9 @@ type transitionLog struct {
 	missing []string // missing databases, as last logged
 	refused []string // functions that the server refuses, as logged
 
+	slow           bool // readings are less frequent than configured, as last logged
+	contradictions int  // readings in a row that contradict slow
+
 	// Warnings that were already logged. Each one is logged only once.
 	warnedInvisible, warnedPooler, warnedPassword bool
 }
@@ -100,13 +103,22 @@ func (l *transitionLog) logRefused(refused []optional) {
 	}
 }
 
-// logInterval logs that the watcher now polls less often than configured if it has no holder to ask for, or as often as
-// configured again.
-func (l *transitionLog) logInterval(slow bool, pollCost, interval time.Duration) {
-	if slow {
+// logBudget logs that the watcher now polls less often than configured if it has no holder to ask for, or as often as
+// configured again. It waits until three readings in a row agree.
+func (l *transitionLog) logBudget(b budget) {
+	const readings = 3
+	interval := b.interval()
+	if slow := interval > b.pollInterval; slow == l.slow {
+		l.contradictions = 0
+		return
+	}
+	if l.contradictions++; l.contradictions < readings {
+		return
+	}
+	if l.slow, l.contradictions = !l.slow, 0; l.slow {
 		l.logger.WarnContext(context.Background(),
 			"polling less often while nobody holds the lock, because reading pg_locks takes too long",
-			slog.Duration("statement", pollCost), slog.Duration("interval", interval))
+			slog.Duration("statement", b.cost), slog.Duration("interval", interval))
 		return
 	}
 	l.logger.InfoContext(context.Background(), "polling at the configured interval again",

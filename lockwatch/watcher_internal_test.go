@@ -97,6 +97,9 @@ func TestReasonOfEachFailure(t *testing.T) {
 	}
 }
 
+// pollAt returns the timing of a poll that takes no time, with a poll interval of a second.
+func pollAt(at time.Time) pollTiming { return pollTiming{at, at, 3 * time.Second} }
+
 // of returns the result of a poll. The connection uses the database, and holder holds the background leader's lock.
 func of(datname string, serverNow time.Time, holder *Holder) pollResult {
 	o := observation{holder: holder}
@@ -113,7 +116,7 @@ func TestTimeWithoutPollsIsNotCounted(t *testing.T) {
 	w := failing(t)
 	begin := time.Now()
 	see := func(offset time.Duration, holder *Holder) {
-		w.locks.update(of("db", begin.Add(offset), holder), true, begin.Add(offset), time.Second)
+		w.locks.update(of("db", begin.Add(offset), holder), true, pollAt(begin.Add(offset)))
 	}
 	see(0, nil)
 	see(time.Hour, nil)
@@ -128,8 +131,8 @@ func TestTimeWithoutPollsIsNotCounted(t *testing.T) {
 func TestNewDatabaseStartsWithNewCounters(t *testing.T) {
 	w := failing(t)
 	begin := time.Now()
-	w.locks.update(of("a", begin, &Holder{PID: 1}), true, begin, time.Second)
-	w.locks.update(of("b", begin, nil), true, begin.Add(time.Second), time.Second)
+	w.locks.update(of("a", begin, &Holder{PID: 1}), true, pollAt(begin))
+	w.locks.update(of("b", begin, nil), true, pollAt(begin.Add(time.Second)))
 	got := w.locks.states()
 	if len(got) != 1 || got[0].Datname != "b" || got[0].Terms != 0 || got[0].Unheld != 0 {
 		t.Errorf("%+v, want new counters of b alone", got)
@@ -140,10 +143,11 @@ func TestNewDatabaseStartsWithNewCounters(t *testing.T) {
 func TestIntervalKeepsToTheDutyCycle(t *testing.T) {
 	var log strings.Builder
 	d := &transitionLog{logger: slog.New(slog.NewTextHandler(&log, nil))}
-	p := throttle{cfg: Config{}.withDefaults()}
+	p := newBudget(Config{}.withDefaults())
 	require := func(spent, want time.Duration, lines int) {
 		t.Helper()
-		p.update(spent, spent, d)
+		p.spend(time.Now(), spent)
+		d.logBudget(p)
 		if got := p.interval(); got != want {
 			t.Errorf("after a statement of %v: %v between polls, want %v", spent, got, want)
 		}
@@ -160,7 +164,6 @@ func TestIntervalKeepsToTheDutyCycle(t *testing.T) {
 	}
 	require(200*time.Millisecond, 10*time.Second, 1)
 	require(300*time.Millisecond, 15*time.Second, 1)
-	require(0, 15*time.Second, 1) // a failed poll
 	for range 2 {
 		require(time.Millisecond, time.Second, 1)
 	}
@@ -170,7 +173,8 @@ func TestIntervalKeepsToTheDutyCycle(t *testing.T) {
 		// but only a part of the time on a slow network
 		{time.Second, 100 * time.Millisecond, 6250 * time.Millisecond},
 	} {
-		if p.update(test.took, test.reported, d); p.interval() != test.want {
+		cost := costOf(pollResult{queryTime: test.reported, locks: 100_000}, test.took)
+		if p.spend(time.Now(), cost); p.interval() != test.want {
 			t.Errorf("a poll of %v, of which the server reports %v: %v between polls, want %v",
 				test.took, test.reported, p.interval(), test.want)
 		}
@@ -191,8 +195,8 @@ func TestHolderIsUnknownAfterThreeIntervalsWithoutAPoll(t *testing.T) {
 	for took, limit := range map[time.Duration]time.Duration{0: 3 * time.Second, 4 * time.Second: 12 * time.Second} {
 		term := &Term{Holder: Holder{PID: 7}}
 		s := Snapshot{
-			At: at, Interval: time.Second, lastPollTime: took,
-			Locks: []LockState{{Known: true, Holders: 1, Term: term, Terms: 5}},
+			At: at, Interval: time.Second, lastPollTime: took, validity: time.Hour,
+			Locks: []LockState{{Known: true, SeenAt: at, Holders: 1, Term: term, Terms: 5}},
 		}
 		if in := s.at(at.Add(limit)); in.Err != nil || in.Locks[0].Holder() == nil {
 			t.Errorf("polls of %v: unknown after %v", took, limit)

@@ -102,3 +102,43 @@ func TestUnexpectedReplicaIsNoPlainLeader(t *testing.T) {
 	e.awaitBody(t, "/", `<section class="lock unsure">`)
 	e.awaitBody(t, "/", "Note: api-1 is not an expected application")
 }
+
+// The replica only takes the lock and sends SELECT 1.
+func TestReplicaWithoutATermLeads(t *testing.T) {
+	db := pgtest.Database(t)
+	conn := db.Connect(t)
+	if _, err := conn.Exec(t.Context(),
+		"SET application_name = 'api-1'; SELECT pg_try_advisory_lock(1886156915, 1); SELECT 1"); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	if code, table, problem := command(t, "check"); code != exitOK {
+		t.Errorf("exit code %d\n%s%s", code, table, problem)
+	}
+	e := startExporter(t)
+	e.awaitBody(t, "/", "<strong>api-1 leads</strong>")
+	e.awaitMetrics(t, []string{`leader_lock_led{.*} 1`})
+}
+
+func TestEachLockHasItsOwnCheckInterval(t *testing.T) {
+	db := pgtest.Database(t)
+	if _, err := db.Connect(t).Exec(t.Context(), "SELECT pg_advisory_lock(-7)"); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	t.Setenv("LEADER_EXPORTER_KEY", "-7")
+	for _, test := range []struct {
+		interval string
+		code     int
+	}{{"1ms", exitNoLeader}, {"none", exitOK}, {"1h", exitOK}, {"5", exitFailed}, {"0s", exitFailed}} {
+		t.Setenv("LEADER_EXPORTER_CHECK_INTERVAL", test.interval)
+		file := newTestFile(t, "{check_interval: 1ms, targets: [{name: one, dsn: '"+db.DSN+
+			"', locks: [{name: mail, key: -7, check_interval: "+test.interval+"}]}]}")
+		for _, args := range [][]string{{"check"}, {"check", "--config.file=" + string(file)}} {
+			pgtest.Eventually(t, patience, fmt.Sprint(args, test), func() (bool, string) {
+				code, table, problem := command(t, args...)
+				return code == test.code && strings.Contains(problem, "or none") == (code == exitFailed), table + problem
+			})
+		}
+	}
+}

@@ -17,7 +17,7 @@ var (
 		`^SET LOCAL search_path = pg_catalog, pg_temp;\s*((SET LOCAL [^;]+|SET TRANSACTION READ ONLY);\s*)+SELECT [^;]+$`)
 	// Function names without a schema, operators, casts and further statements depend on search_path.
 	needsPath = regexp.MustCompile(`\w\(|[-+*/<>=~|&:;]`)
-	safeWords = regexp.MustCompile(`'[^']*'|EXISTS \(|pg_catalog\.\w+\(`)
+	safeWords = regexp.MustCompile(`'[^']*'|COALESCE\(|pg_catalog\.\w+\(`)
 )
 
 // isSafe reports whether a statement means the same for every search_path, only reads, and changes no setting of the
@@ -48,7 +48,7 @@ func TestEveryStatementIsSafe(t *testing.T) {
 		return n == 1, fmt.Sprint(n)
 	})
 	t.Setenv("LEADER_EXPORTER_DSN", strings.Replace(server.DSN("postgres"), "postgres@", "plain@", 1))
-	if code := run(t.Context(), []string{"check"}, io.Discard, e.log); code != exitNoLeader {
+	if code := run(t.Context(), []string{"check"}, io.Discard, e.log); code != exitOK {
 		t.Errorf("check: exit code %d", code)
 	}
 

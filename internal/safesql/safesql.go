@@ -9,7 +9,9 @@
 package safesql
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -48,15 +50,43 @@ func Ping(ctx context.Context, conn *pgconn.PgConn) error {
 	return err
 }
 
+// Prepared runs statements like those of [QueryQualified], but the server parses one only if it differs from the last.
+// It belongs to one connection, which must not go through a pooler. The zero value is ready to use.
+type Prepared struct{ name, sql string }
+
+// Query runs the statement. See [Query] for ctx and errors.
+func (p *Prepared) Query(ctx context.Context, conn *pgconn.PgConn, sql string) (*pgconn.Result, error) {
+	return exchange(ctx, conn, func() (*pgconn.Result, error) {
+		if sql != p.sql {
+			p.name, p.sql = cmp.Or(p.name, rand.Text()), "" // no other client's statement can have this name
+			if err := conn.Deallocate(context.Background(), p.name); err != nil {
+				return nil, err
+			}
+			if _, err := conn.Prepare(context.Background(), p.name, sql, nil); err != nil {
+				return nil, err
+			}
+			p.sql = sql
+		}
+		result := conn.ExecPrepared(context.Background(), p.name, nil, nil, nil).Read()
+		return result, result.Err
+	})
+}
+
 func send(ctx context.Context, conn *pgconn.PgConn, message string) (*pgconn.Result, error) {
+	return exchange(ctx, conn, func() (last *pgconn.Result, err error) {
+		results := conn.Exec(context.Background(), message)
+		for results.NextResult() {
+			last = results.ResultReader().Read()
+		}
+		return last, results.Close()
+	})
+}
+
+// exchange calls talk, and closes the socket if ctx ends first.
+func exchange(ctx context.Context, conn *pgconn.PgConn, talk func() (*pgconn.Result, error)) (*pgconn.Result, error) {
 	socket := conn.Conn()
 	stop := context.AfterFunc(ctx, func() { Abort(socket) })
-	results := conn.Exec(context.Background(), message)
-	var last *pgconn.Result
-	for results.NextResult() {
-		last = results.ResultReader().Read()
-	}
-	err := results.Close()
+	last, err := talk()
 	switch {
 	case !stop() && err != nil:
 		return nil, fmt.Errorf("%w: %w", context.Cause(ctx), err)

@@ -24,12 +24,9 @@ const (
 	DefaultLock   = "background-leader"
 )
 
-// DefaultCheckInterval is the replicas' check interval unless the file has another. It is that of package leader.
-const DefaultCheckInterval = 5 * time.Second
-
 // Config is the exporter's configuration. Durations that it does not set are zero.
 type Config struct {
-	CheckInterval time.Duration // check interval of the replicas, for alert rules
+	CheckInterval time.Duration // check interval of the replicas, unless a lock has its own
 	PollInterval  time.Duration
 	PollTimeout   time.Duration
 	Targets       []Target
@@ -68,7 +65,7 @@ func Load(path string) (Config, error) {
 		return Config{}, fmt.Errorf("--config.file: %w", err)
 	}
 	c, err := parse(path, content)
-	c.Origin, c.IgnoredVariables = path, ignoredVariables(string(content), electionVariable, keyVariable)
+	c.Origin, c.IgnoredVariables = path, ignoredVariables(string(content), electionVariable, keyVariable, intervalVariable)
 	return c, err
 }
 
@@ -90,7 +87,24 @@ func lockFromEnvironment() (lockwatch.Lock, error) {
 			return lock, fmt.Errorf("%s: %w", keyVariable, err)
 		}
 	}
+	if text := os.Getenv(intervalVariable); text != "" {
+		if lock.CheckInterval, err = parseCheckInterval(text); err != nil {
+			return lock, fmt.Errorf("%s: %q: %w", intervalVariable, text, err)
+		}
+	}
 	return lock, nil
+}
+
+// parseCheckInterval reads the check interval of a lock.
+func parseCheckInterval(text string) (time.Duration, error) {
+	if text = strings.TrimSpace(text); strings.EqualFold(text, "none") {
+		return lockwatch.NoHeartbeat, nil
+	}
+	interval, err := time.ParseDuration(text)
+	if err != nil || interval < time.Millisecond {
+		return 0, errors.New("want a duration of 1ms or more, such as 5s, or none if the leader sends no heartbeat")
+	}
+	return interval, nil
 }
 
 // lockOf returns the lock of the election with this name. The default election has none.
@@ -252,6 +266,12 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 			}
 			d.unique(n, at, lock.Name, names, "lock of the target")
 			election = &lock
+		},
+		"check_interval": func(n *yaml.Node, at string) {
+			var err error
+			if l.CheckInterval, err = parseCheckInterval(d.scalar(n, at)); err != nil {
+				d.problem(n, "%s: %q: %v", at, n.Value, err)
+			}
 		},
 		"databases":                  func(n *yaml.Node, at string) { l.Databases = d.scalars(n, at) },
 		"expected_application_names": func(n *yaml.Node, at string) { l.ExpectedApplicationNames = d.scalars(n, at) },

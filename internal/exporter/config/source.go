@@ -21,6 +21,7 @@ const (
 	commandVariable      = "LEADER_EXPORTER_PASSWORD_COMMAND"
 	electionVariable     = "LEADER_EXPORTER_ELECTION"
 	keyVariable          = "LEADER_EXPORTER_KEY"
+	intervalVariable     = "LEADER_EXPORTER_CHECK_INTERVAL"
 )
 
 // Source says where a connection string comes from. Its files are read again for each connection.

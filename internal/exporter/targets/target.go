@@ -35,7 +35,7 @@ func (c Config) targets(file config.Config) (all []target) {
 	c.PollInterval = cmp.Or(c.PollInterval, file.PollInterval)
 	c.PollTimeout = cmp.Or(c.PollTimeout, file.PollTimeout)
 	for _, t := range file.Targets {
-		all = append(all, target{t, c, cmp.Or(file.CheckInterval, config.DefaultCheckInterval)})
+		all = append(all, target{t, c, file.CheckInterval})
 	}
 	return all
 }
@@ -45,7 +45,7 @@ func (c Config) targets(file config.Config) (all []target) {
 func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch.Watcher {
 	cfg.ConnConfig, cfg.Locks = t.Source.Connector(ctx), t.Locks
 	cfg.PollInterval, cfg.PollTimeout = t.options.PollInterval, t.options.PollTimeout
-	cfg.MaxDutyCycle = t.options.MaxDutyCycle
+	cfg.MaxDutyCycle, cfg.CheckInterval = t.options.MaxDutyCycle, t.checkInterval
 	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))
 	w, err := lockwatch.New(cfg)
 	if err != nil {
@@ -57,7 +57,7 @@ func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch
 // webTarget returns the target for package web, without its snapshots.
 func (t target) webTarget(terms *history.Store) web.Target {
 	return web.Target{
-		Name: t.Name, Labels: t.Labels, Locks: t.Locks, CheckInterval: t.checkInterval,
+		Name: t.Name, Labels: t.Labels, Locks: t.Locks,
 		WasHeld: func(datname, lock string) bool { return terms.WasHeld(t.Name, datname, lock) },
 	}
 }

@@ -50,8 +50,8 @@ func newAnswer(lock Lock, s lockwatch.Snapshot, terms []Term, now time.Time) ans
 		}
 		return a.withLast(last)
 	case lock.Doubt == Silent:
-		silence := duration(*lock.Holder.HeartbeatAgeSeconds)
-		return answer{Tone: toneUnsure, Who: "Unknown who leads", When: ", for " + silence}.withLast(current)
+		silence := duration(deref(lock.Holder.HeartbeatAgeSeconds))
+		return answer{Tone: toneBad, Who: "Nobody leads", When: ", for " + silence}.withLast(current)
 	case lock.State == Held && (lock.Doubt == "" || lock.Doubt == Unexpected):
 		a := answer{Tone: toneGood, Who: lock.Holder.Name() + " leads"}
 		if lock.Doubt == Unexpected {

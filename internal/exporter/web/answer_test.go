@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"cmp"
 	"errors"
 	"html"
 	"regexp"
@@ -66,10 +67,9 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 	}
 }
 
-// O2: A holder that is no replica, or not an expected one, does not lead. Nor does a silent one, unless its session has
-// the lock of a term: the server would have ended that session.
+// The page and the API put each verdict into words.
 func TestHoldersAreDoubted(t *testing.T) {
-	const bad, unsure = "bad: Nobody leads, for at least 0 seconds", "unsure: Unknown who leads, for 6 seconds; last: "
+	const bad, silent = "bad: Nobody leads, for at least 0 seconds", "bad: Nobody leads, for 6 seconds; last: "
 	for _, tc := range []struct {
 		name, app     string
 		key           lockkey.Key
@@ -94,7 +94,7 @@ func TestHoldersAreDoubted(t *testing.T) {
 			"good: mail leads, for 0 seconds", "",
 		},
 		{
-			"its silent holder", "mail", lockkey.Bigint(7), false, false, 6 * time.Second, "silent", unsure + "mail",
+			"its silent holder", "mail", lockkey.Bigint(7), false, false, 6 * time.Second, "silent", silent + "mail",
 			"mail holds the lock, but sent its last statement 6 seconds ago",
 		},
 	} {
@@ -104,6 +104,7 @@ func TestHoldersAreDoubted(t *testing.T) {
 			s := heldBy(7, tc.app, time.Now(), true)
 			s.Changes[0].Holder.Foreign, s.Locks[0].Term.Holder.Foreign = tc.foreign, tc.foreign
 			s.Locks[0].Activity = lockwatch.Activity{HeartbeatAge: &tc.silence, HasTerm: tc.hasTerm}
+			s.Locks[0].Verdict = cmp.Or(lockwatch.Verdict(tc.doubt), lockwatch.VerdictLeads)
 			r.poll(t, "one", s)
 			lock := r.targets[0].LockStates(r.targets[0].Snapshot())[0]
 			if string(lock.Doubt) != tc.doubt || lock.Why() != tc.why {

@@ -51,8 +51,7 @@ func newRig(t *testing.T, targets ...string) *rig {
 		r.sources[name] = &source{snapshot: notPolled}
 		r.targets = append(r.targets, web.Target{
 			Name: name, Labels: map[string]string{"deployment": name}, Snapshot: r.sources[name].Snapshot,
-			CheckInterval: time.Second,
-			Locks:         []lockwatch.Lock{{Name: "leader", Key: lockkey.BackgroundLeader()}},
+			Locks: []lockwatch.Lock{{Name: "leader", Key: lockkey.BackgroundLeader()}},
 		})
 	}
 	r.handler = web.New(web.Config{
@@ -89,6 +88,7 @@ func heldBy(pid uint32, name string, start time.Time, begun bool, ended ...lockw
 		Locks: []lockwatch.LockState{{
 			Datname: "db", Lock: "leader", Known: true, Holders: 1, Waiters: 2, Term: &term, Terms: 1,
 			Activity: lockwatch.Activity{HeartbeatAge: new(1500 * time.Millisecond), HasTerm: name != "psql"},
+			Verdict:  map[bool]lockwatch.Verdict{true: lockwatch.VerdictNoReplica, false: lockwatch.VerdictLeads}[name == "psql"],
 		}},
 	}
 	s.Changes = ended

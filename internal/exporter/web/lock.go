@@ -55,8 +55,6 @@ type Target struct {
 	Name   string
 	Labels map[string]string
 	Locks  []lockwatch.Lock
-	// CheckInterval is that of the replicas. A holder without the lock of a term counts as silent after five of them.
-	CheckInterval time.Duration
 	// WasHeld reports whether the history has a term of the lock in the database. It is optional.
 	WasHeld func(datname, lock string) bool
 	// Snapshot returns the current state without waiting, as [lockwatch.Watcher.Snapshot] does. Any goroutine may call it.
@@ -81,8 +79,11 @@ func (t Target) LockStates(s lockwatch.Snapshot) []Lock {
 		found := make(map[string]bool)
 		for _, state := range t.relevantStates(lock, s.Locks) {
 			found[state.Datname] = true
-			if state.HolderGone {
-				const reason = "the holder is gone, and the next one is not known yet"
+			if !state.Known {
+				reason := "the holder is gone, and the next one is not known yet"
+				if state.Expired {
+					reason = "the last reading of pg_locks is too old, because readings take long on this server"
+				}
 				locks = append(locks, t.unknownLock(s, lock, state.Datname, reason))
 				continue
 			}
@@ -104,7 +105,7 @@ func (t Target) LockStates(s lockwatch.Snapshot) []Lock {
 func (t Target) relevantStates(lock lockwatch.Lock, states []lockwatch.LockState) []lockwatch.LockState {
 	var known, used []lockwatch.LockState
 	for _, state := range states {
-		if !state.Known && !state.HolderGone || state.Lock != lock.Name {
+		if !state.Known && !state.HolderGone && !state.Expired || state.Lock != lock.Name {
 			continue
 		}
 		known = append(known, state)
@@ -160,8 +161,10 @@ func (t Target) knownLock(s lockwatch.Snapshot, lock lockwatch.Lock, state lockw
 		result.State = Multiple
 	case result.Holder == nil:
 		result.State = Unheld
+	case state.Verdict == lockwatch.VerdictLeads:
+		result.State = Held
 	default:
-		result.State, result.Doubt = Held, t.doubt(lock.Key, state)
+		result.State, result.Doubt = Held, Doubt(state.Verdict)
 	}
 	return result
 }

@@ -116,12 +116,12 @@ components:
             unknown: error has the reason.
         doubt:
           type: string
-          enum: [prepared, unexpected, no_replica, silent]
+          enum: [prepared, unexpected, no_replica, silent, waiting]
           description: |
-            Why the holder may not lead, as far as the exporter can know. Omitted if it leads. prepared: it is a prepared
-            transaction. no_replica: it holds the lock of an election without being a replica. unexpected: it leads, but its
-            application_name matches none of expected_application_names. silent: it has sent no statement for five check
-            intervals.
+            Omitted if the holder leads and is expected. unexpected: it leads, but its application_name matches none of
+            expected_application_names. With any other value, nobody leads. prepared: it is a prepared transaction.
+            no_replica: it holds the lock of an election without being a replica. silent: its heartbeat is overdue.
+            waiting: it is a replica that waits for transactions of an earlier leader.
         holders: {type: integer, description: "The number of sessions that hold the lock, in any mode."}
         waiters: {type: integer, description: The number of sessions that wait for the lock.}
         holder: {$ref: "#/components/schemas/Holder"}

@@ -116,6 +116,7 @@ func TestPreparedTransactionHasAWayOut(t *testing.T) {
 	r := newRig(t, "one")
 	s := heldBy(0, "prepared transaction 'it''s'", time.Now(), true)
 	s.Locks[0].Term.Holder.Visible, s.Locks[0].Term.Holder.Usename = true, "app"
+	s.Locks[0].Verdict = lockwatch.VerdictPrepared
 	r.poll(t, "one", s)
 	lock := r.targets[0].LockStates(r.targets[0].Snapshot())[0]
 	if got, want := lock.Holder.String(), "prepared transaction 'it''s' of app"; got != want {

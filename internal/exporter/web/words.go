@@ -53,7 +53,10 @@ func (l Lock) Why() string {
 	case l.Doubt == NoReplica:
 		return who + " holds the lock, but is not a replica"
 	case l.Doubt == Silent:
-		return who + " holds the lock, but sent its last statement " + duration(*l.Holder.HeartbeatAgeSeconds) + " ago"
+		return who + " holds the lock, but sent its last statement " +
+			duration(deref(l.Holder.HeartbeatAgeSeconds)) + " ago"
+	case l.Doubt == Waiting:
+		return who + " holds the lock, but waits for transactions of an earlier leader"
 	default:
 		return ""
 	}

@@ -116,7 +116,7 @@ func TestOtherDatabasesNeedNoLeader(t *testing.T) {
 	unused := pgtest.On(t, server)
 	w := newManual(t, unused.DSN, AllDatabases)
 	poll := func(when string, isHeld, hasRead bool) {
-		w.throttle.paidAt = time.Now().Add(-time.Minute)
+		w.budget.paidAt = time.Now().Add(-time.Minute)
 		w.wantPoll(when, isHeld, hasRead)
 	}
 	poll("without any leader", false, true)
@@ -131,7 +131,7 @@ func TestOtherDatabasesNeedNoLeader(t *testing.T) {
 	if _, err := conn.Exec(t.Context(), "SELECT pg_advisory_unlock_all()"); err != nil {
 		t.Fatal(err)
 	}
-	w.throttle.readAt = time.Time{}
+	w.budget.readAt = time.Time{}
 	poll("when the leader is gone", false, true)
 	poll("while it is missing", false, true)
 }
@@ -144,9 +144,10 @@ func TestPollOfThousandsOfDatabasesDoesNotReadPgLocks(t *testing.T) {
 	w.wantPoll("first poll", true, true)
 	for i := range 2000 {
 		datname := fmt.Sprint("unused", i)
-		w.locks.locks[lockID{0, datname}] = newTrackedLock(datname, w.cfg.Locks[0])
+		w.locks.locks[lockID{0, datname}] = newTrackedLock(datname, w.cfg.Locks[0], time.Second)
+		w.locks.locks[lockID{0, datname}].state.Known = true
 	}
-	w.questions = w.locks.questions()
+	w.conn.questions = w.locks.questions()
 	w.wantPoll("with more databases", true, false)
 }
 
@@ -160,9 +161,9 @@ func TestDatabaseOfAResumedTermNeedsALeader(t *testing.T) {
 	unlockAll(t, conn)
 	w.cfg.Resume = []Term{*w.snapshot.Load().Locks[1].Term}
 	w.locks = newLockTracker(w.cfg)
-	w.questions = nil
+	w.conn.questions = nil
 	for _, when := range []string{"after the restart", "while one leader is missing"} {
-		w.throttle.paidAt = time.Now().Add(-time.Minute)
+		w.budget.paidAt = time.Now().Add(-time.Minute)
 		w.wantPoll(when, true, true)
 	}
 }
@@ -180,13 +181,13 @@ func TestNextHolderInTheSameSessionHasItsOwnTerm(t *testing.T) {
 			if _, err := conn.Exec(t.Context(), "SELECT "+locks); err != nil {
 				t.Fatal(err)
 			}
-			w.throttle.readAt = w.throttle.readAt.Add(-time.Minute)
-			w.throttle.paidAt = w.throttle.readAt
+			w.budget.readAt = w.budget.readAt.Add(-time.Minute)
+			w.budget.paidAt = w.budget.readAt
 			w.wantPoll("after "+locks, true, true)
 			if changes := w.snapshot.Load().Changes; len(changes) != 2 || changes[0].End.IsZero() || !changes[1].End.IsZero() {
 				t.Errorf("after %s: changes %+v, want the end of one term and the start of another", locks, changes)
 			}
-			w.throttle.paidAt = w.throttle.readAt.Add(-time.Minute)
+			w.budget.paidAt = w.budget.readAt.Add(-time.Minute)
 			w.poll() // reads pg_locks again if the holder has no term
 		}
 		unlockAll(t, conn)
@@ -222,8 +223,8 @@ func TestPollSeesThatAHoldersSessionEnded(t *testing.T) {
 			w.wantPoll("third poll", true, false)
 			unlockAll(t, conn)
 			w.wantPoll("after the release", true, false)
-			w.throttle.readAt = w.throttle.readAt.Add(-time.Minute)
-			w.throttle.paidAt = w.throttle.readAt
+			w.budget.readAt = w.budget.readAt.Add(-time.Minute)
+			w.budget.paidAt = w.budget.readAt
 			w.wantPoll("at the next reading", false, true)
 			conn = lead(t, db, false)
 			w.wantPoll("next holder", true, true)
@@ -246,12 +247,12 @@ func TestHolderThatIsGoneIsUnknownUntilPgLocksCanBeRead(t *testing.T) {
 	conn := lead(t, db, true)
 	w.wantPoll("first poll", true, true)
 	unlockAll(t, conn)
-	w.throttle.paidAt = time.Now().Add(time.Minute)
+	w.budget.paidAt = time.Now().Add(time.Minute)
 	w.wantPoll("after the release", false, false)
 	if s := w.snapshot.Load(); s.Err != nil || s.Locks[0].Known || s.Interval != w.cfg.PollInterval {
 		t.Errorf("%+v, want a lock in an unknown state", s)
 	}
-	w.throttle.paidAt = time.Now().Add(-time.Minute)
+	w.budget.paidAt = time.Now().Add(-time.Minute)
 	w.wantPoll("next poll", false, true)
 }
 
@@ -274,7 +275,7 @@ func TestPollReadsPgLocksIfTheServerRefusesQuestions(t *testing.T) {
 	for _, when := range []string{"first poll", "second poll", "third poll"} {
 		w.wantPoll(when, true, true)
 	}
-	if !w.cannotAsk {
+	if !w.conn.cannotAsk {
 		t.Error("the watcher would ask again")
 	}
 }
@@ -297,7 +298,7 @@ func TestHolderStaysWhenTheRoleLosesItsRights(t *testing.T) {
 	if _, err := admin.Exec(t.Context(), "REVOKE pg_read_all_stats FROM "+role); err != nil {
 		t.Fatal(err)
 	}
-	w.throttle.paidAt = time.Now().Add(time.Minute)
+	w.budget.paidAt = time.Now().Add(time.Minute)
 	w.wantPoll("without rights", true, false)
 }
 
@@ -308,7 +309,7 @@ func TestHolderThatIsGoneDoesNotReturn(t *testing.T) {
 	conn := lead(t, db, true)
 	w.wantPoll("first poll", true, true)
 	unlockAll(t, conn)
-	w.throttle.paidAt = time.Now().Add(time.Minute)
+	w.budget.paidAt = time.Now().Add(time.Minute)
 	w.wantPoll("after the release", false, false)
 	other := db.Connect(t)
 	if _, err := other.Exec(t.Context(), fmt.Sprintf("SELECT pg_advisory_lock(%v)",
@@ -319,7 +320,7 @@ func TestHolderThatIsGoneDoesNotReturn(t *testing.T) {
 	if state := w.snapshot.Load().Locks[0]; !state.HolderGone {
 		t.Errorf("%+v, want a holder that is gone", state)
 	}
-	w.throttle.paidAt = time.Now().Add(-time.Minute)
+	w.budget.paidAt = time.Now().Add(-time.Minute)
 	w.wantPoll("when pg_locks can be read", false, true)
 	if state := w.snapshot.Load().Locks[0]; state.HolderGone || !state.Known {
 		t.Errorf("%+v, want a free lock", state)
@@ -332,11 +333,11 @@ func TestSessionWithTheSameProcessIDIsNotTheHolder(t *testing.T) {
 	lead(t, db, false)
 	w.wantPoll("first poll", true, true)
 	w.wantPoll("second poll", true, true)
-	w.throttle.paidAt = time.Now().Add(-time.Minute)
+	w.budget.paidAt = time.Now().Add(-time.Minute)
 	for _, lock := range w.locks.locks {
 		lock.previous.holder.BackendStart = lock.previous.holder.BackendStart.Add(-time.Microsecond)
 	}
-	w.questions = w.locks.questions()
+	w.conn.questions = w.locks.questions()
 	w.wantPoll("after the process id was used again", true, true)
 	w.wantPoll("next poll", true, false)
 }
@@ -352,8 +353,8 @@ func TestWatcherDoesNotAskThroughAPooler(t *testing.T) {
 		t.Fatal(err)
 	}
 	hijacked.PID = w.conn.PID()
-	safesql.Close(w.conn)
-	if w.conn, err = pgconn.Construct(hijacked); err != nil {
+	safesql.Close(w.conn.PgConn)
+	if w.conn.PgConn, err = pgconn.Construct(hijacked); err != nil {
 		t.Fatal(err)
 	}
 	w.wantPoll("in another session", true, true)
@@ -366,10 +367,29 @@ func TestTargetStaysUpWhilePgLocksIsRead(t *testing.T) {
 	w := newManual(t, db.DSN)
 	lead(t, db, true)
 	w.wantPoll("first poll", true, true)
-	w.throttle.pollCost = 4 * time.Second
+	w.budget.cost = 4 * time.Second
 	w.wantPoll("second poll", true, false)
 	s := w.snapshot.Load()
 	if later := s.at(s.At.Add(s.Interval + 4*time.Second)); later.Err != nil {
 		t.Errorf("while pg_locks is read: %v", later.Err)
+	}
+}
+
+func TestEachPollReadsTheHeartbeat(t *testing.T) {
+	db := pgtest.Database(t)
+	w := newManual(t, db.DSN)
+	conn := lead(t, db, true)
+	age := func() time.Duration { return *w.snapshot.Load().Locks[0].Activity.HeartbeatAge }
+	w.wantPoll("first poll", true, true)
+	first := age()
+	if w.wantPoll("second poll", true, false); age() <= first {
+		t.Errorf("age %v after %v, want more", age(), first)
+	}
+	sent := time.Now()
+	if err := safesql.Ping(t.Context(), conn.PgConn()); err != nil {
+		t.Fatal(err)
+	}
+	if w.wantPoll("after a heartbeat", true, false); age() > time.Since(sent) {
+		t.Errorf("age %v, but the heartbeat was sent %v ago", age(), time.Since(sent))
 	}
 }

@@ -1,14 +1,41 @@
 package lockwatch
 
 import (
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
+func TestPlan(t *testing.T) {
+	const ask, read, s = false, true, time.Second
+	now := playStart()
+	// A token arrives every 10 seconds.
+	with := func(tokens, readAgo time.Duration) budget {
+		return budget{s, 0.1, s, now.Add(-readAgo), now.Add(-tokens * 10 * s)}
+	}
+	for name, test := range map[string]struct {
+		situation
+		want step
+	}{
+		"first poll":       {situation{budget: newBudget(Config{}.withDefaults())}, step{read, s}},
+		"free":             {situation{budget: with(1, s)}, step{read, s}},
+		"free, no token":   {situation{budget: with(0, s)}, step{read, 10 * s}},
+		"refused":          {situation{budget: with(2, s), backoff: 8 * s}, step{read, 8 * s}},
+		"led":              {situation{budget: with(2, 14*s), canAsk: true}, step{ask, s}},
+		"led, old reading": {situation{budget: with(2, 15*s), canAsk: true}, step{read, s}},
+		"led, last token":  {situation{budget: with(1, 15*s), canAsk: true}, step{ask, s}},
+		"gone":             {situation{budget: with(1, s), canAsk: true, isSearching: true}, step{read, s}},
+		"gone, no token":   {situation{budget: with(0, s), canAsk: true, isSearching: true}, step{ask, s}},
+		"read on credit":   {situation{budget: with(-1, s), canAsk: true, hasRead: true}, step{ask, 10 * s}},
+	} {
+		if got := plan(test.situation, now); got != test.want {
+			t.Errorf("%s: %+v, want %+v", name, got, test.want)
+		}
+	}
+}
+
 // Reading pg_locks takes a second. Whatever happens to leaders and connections, that is at most 2 % of an hour, and
-// three readings more. The test decides like [Watcher.confirm] when to read.
+// three readings more.
 func TestReadingPgLocksKeepsToTheDutyCycle(t *testing.T) {
 	const cost = time.Second
 	for name, test := range map[string]struct{ held, free, connected time.Duration }{
@@ -22,24 +49,20 @@ func TestReadingPgLocksKeepsToTheDutyCycle(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, log := failing(t), &transitionLog{logger: slog.New(slog.DiscardHandler)}
+				s := situation{budget: newBudget(Config{}.withDefaults()), hasRead: true}
 				var spent, leader, connection time.Duration // the last two are numbers
 				for begin := time.Now(); time.Since(begin) < time.Hour; {
 					start, at := time.Now(), time.Since(begin)
 					isHeld := at%(test.held+test.free) < test.held
 					isGone := !isHeld || leader != at/(test.held+test.free)
-					hasRead := len(w.questions) == 0 || connection != at/test.connected || w.throttle.isReadDue(true) ||
-						isGone && w.throttle.canRead()
-					if hasRead {
+					s.isSearching = isGone
+					if s.hasRead = connection != at/test.connected || plan(s, start).reads; s.hasRead {
 						time.Sleep(cost)
 						spent += cost
-						w.throttle.update(cost, cost, log)
-						leader, connection, w.questions = at/(test.held+test.free), at/test.connected, nil
-						if isHeld {
-							w.questions = make([]question, 1)
-						}
+						s.budget.spend(start, cost)
+						leader, connection, s.canAsk = at/(test.held+test.free), at/test.connected, isHeld
 					}
-					time.Sleep(time.Until(start.Add(w.interval(hasRead))))
+					time.Sleep(time.Until(start.Add(plan(s, time.Now()).wait)))
 				}
 				if limit := time.Hour/50 + 3*cost; spent > limit {
 					t.Errorf("reading took %v, want at most %v", spent, limit)
@@ -52,15 +75,15 @@ func TestReadingPgLocksKeepsToTheDutyCycle(t *testing.T) {
 // Nobody leads, and every second reading takes a second.
 func TestFastReadingsDoNotPayForSlowOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, log := failing(t), &transitionLog{logger: slog.New(slog.DiscardHandler)}
+		s := situation{budget: newBudget(Config{}.withDefaults()), hasRead: true}
 		var spent time.Duration
 		cost, next := time.Second, time.Millisecond
 		for begin := time.Now(); time.Since(begin) < time.Hour; cost, next = next, cost {
 			start := time.Now()
 			time.Sleep(cost)
 			spent += cost
-			w.throttle.update(cost, cost, log)
-			time.Sleep(time.Until(start.Add(w.interval(true))))
+			s.budget.spend(time.Now().Add(-cost), cost)
+			time.Sleep(time.Until(start.Add(plan(s, time.Now()).wait)))
 		}
 		if limit := time.Hour/50 + 3*time.Second; spent > limit {
 			t.Errorf("reading took %v, want at most %v", spent, limit)
@@ -71,18 +94,18 @@ func TestFastReadingsDoNotPayForSlowOnes(t *testing.T) {
 // One reading takes 4 seconds, for example because another session had locked pg_database. The next poll starts as soon
 // as usual, whether a session holds the lock or not. If that one has to read pg_locks, it may.
 func TestSlowReadingDoesNotDelayTheNextPoll(t *testing.T) {
-	for name, questions := range map[string][]question{"held": make([]question, 1), "free": nil} {
+	for name, isHeld := range map[string]bool{"held": true, "free": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, log := failing(t), &transitionLog{logger: slog.New(slog.DiscardHandler)}
-				w.questions = questions
+				s := situation{budget: newBudget(Config{}.withDefaults()), hasRead: true}
+				s.canAsk, s.isSearching = isHeld, true
 				for _, cost := range []time.Duration{time.Millisecond, time.Millisecond, 4 * time.Second} {
-					time.Sleep(w.interval(true))
+					time.Sleep(plan(s, time.Now()).wait)
 					time.Sleep(cost)
-					w.throttle.update(cost, cost, log)
+					s.budget.spend(time.Now().Add(-cost), cost)
 				}
-				if got, canRead := w.interval(true), w.throttle.canRead(); got != w.cfg.PollInterval || !canRead {
-					t.Errorf("next poll after %v, may read pg_locks: %v; want %v and true", got, canRead, w.cfg.PollInterval)
+				if got, want := plan(s, time.Now()), (step{true, time.Second}); got != want {
+					t.Errorf("%+v, want %+v", got, want)
 				}
 			})
 		})
@@ -101,12 +124,12 @@ func TestPgLocksIsReadEvery15Seconds(t *testing.T) {
 		time.Minute:            time.Minute,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			p := throttle{cfg: Config{PollInterval: interval}.withDefaults()}
+			s := situation{budget: newBudget(Config{PollInterval: interval}.withDefaults()), canAsk: true}
 			begin := time.Now()
 			time.Sleep(10 * time.Millisecond)
-			p.update(10*time.Millisecond, 10*time.Millisecond, &transitionLog{logger: slog.New(slog.DiscardHandler)})
+			s.budget.spend(begin, 10*time.Millisecond)
 			time.Sleep(interval - 10*time.Millisecond)
-			for !p.isReadDue(true) {
+			for !plan(s, time.Now()).reads {
 				time.Sleep(interval)
 			}
 			if got := time.Since(begin); got != want {

@@ -1,0 +1,168 @@
+package lockwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Reading pg_locks takes time in proportion to all locks of the server, and other sessions wait meanwhile. Whether a
+// known holder still has its lock can be answered in constant time, so most polls ask only that:
+//
+//   - The session of a leader also holds the lock of its term. If that lock is free, the session has given up both.
+//     Only a connection to the same database can ask this.
+//   - Any other session holds its lock no longer than it lives.
+//
+// The answer also has the time of the holder's last statement. Only a reading shows everything else: who is next, who
+// waits, and whether a session without a term gave up its lock and lives on.
+
+// question asks whether the holder of a lock is gone.
+type question struct {
+	id    lockID
+	sql   string // see [holderSQL]; empty if there is no holder to ask for
+	isNew bool   // the holder may take the lock of its term next, which only pg_locks shows
+
+	// The last answer. Its times come from the server's clock.
+	isGone        bool // once true, it stays, because only pg_locks shows who is next
+	serverNow     time.Time
+	lastStatement time.Time // zero if the role cannot see it
+}
+
+// questions returns one for each lock that has a holder to ask for. It also returns one for each database that only
+// AllDatabases includes, and that never had a holder, if another one has.
+func (t *lockTracker) questions() (questions []question) {
+	wasHeld := make(map[int]bool) // by lock, in any database
+	for id, lock := range t.locks {
+		wasHeld[id.lock] = wasHeld[id.lock] || lock.wasHeld
+	}
+	for _, id := range t.ids() { // the same order gives the same statement
+		lock := t.locks[id]
+		switch o := lock.previous; {
+		case !lock.state.Known:
+		case o.holders == 0 && lock.isUnused() && wasHeld[id.lock]:
+			questions = append(questions, question{id: id})
+		case !lock.needsReading():
+			questions = append(questions, question{id: id, sql: holderSQL(lock), isNew: lock.isNew()})
+		}
+	}
+	return questions
+}
+
+// needsReading reports whether only pg_locks shows when the lock's verdict changes. A session that keeps the replicas
+// from leading, such as psql, often gives up the lock and lives on.
+func (l *trackedLock) needsReading() bool {
+	o := l.previous
+	return o.holder == nil || o.holder.PID == 0 || o.sessionEnded || o.waits ||
+		!l.state.Verdict.Leads() && isElection(l.key) && !o.canAsk
+}
+
+// isSearching reports whether the questions leave open who leads one of the locks.
+func (t *lockTracker) isSearching(questions []question) bool {
+	return len(questions) != len(t.locks) || len(t.missing) > 0 || slices.ContainsFunc(questions, func(q question) bool {
+		return q.isNew || q.isGone || q.sql != "" && t.locks[q.id].needsReading()
+	})
+}
+
+// holderSQL returns an expression for [safesql.Prepared]. It is NULL if the holder is gone. Otherwise it is the time of
+// the holder's last statement in seconds since 1970, or 0 if the role cannot see that.
+func holderSQL(lock *trackedLock) string {
+	o, where := lock.previous, "true"
+	if o.canAsk {
+		where = fmt.Sprintf("NOT pg_catalog.pg_try_advisory_xact_lock_shared('%v')", lock.key.Term(uint64(o.term)))
+	}
+	if start := o.holder.BackendStart; !start.IsZero() { // process ids repeat; NULL if the role has lost its rights
+		where += fmt.Sprintf(" AND pg_catalog.timestamptz_eq(backend_start, '%s') IS NOT FALSE",
+			start.UTC().Format("2006-01-02 15:04:05.999999Z"))
+	} else if o.canAsk {
+		return "(SELECT 0 WHERE " + where + ")"
+	}
+	return fmt.Sprintf("(SELECT COALESCE(pg_catalog.extract('epoch', state_change), 0)"+
+		" FROM pg_catalog.pg_stat_get_activity('%d') WHERE %s)", o.holder.PID, where)
+}
+
+// setQuestions sets the questions after a reading, which the backend with this process id has answered.
+func (c *connection) setQuestions(questions []question, backendPID uint32) {
+	if c.questions = questions; c.cannotAsk || backendPID != c.PID() { // a pooler could ask another server
+		c.questions = nil
+	}
+}
+
+// ask sends the questions. If that fails, none are left, and the poll has to read pg_locks.
+func (w *Watcher) ask(ctx context.Context) {
+	if err := w.conn.ask(ctx); isServerError(err) || errors.Is(err, errPooled) {
+		w.conn.questions, w.conn.cannotAsk = nil, true
+	} else if err != nil {
+		w.disconnect()
+	}
+}
+
+// errPooled means that a pooler sent the questions to another session, which can be on another server.
+var errPooled = errors.New("the connection goes through a pooler")
+
+// ask sends all questions as one statement and records the answers.
+func (c *connection) ask(ctx context.Context) error {
+	var backendPID uint32
+	var serverNow *time.Duration
+	columns := []column{
+		{"pg_catalog.pg_backend_pid()", &backendPID, false},
+		{"pg_catalog.extract('epoch', pg_catalog.clock_timestamp())", &serverNow, false},
+	}
+	answers := make([]*time.Duration, len(c.questions))
+	for i, question := range c.questions {
+		if question.sql != "" {
+			columns = append(columns, column{question.sql, &answers[i], true})
+		}
+	}
+	result, err := c.asking.Query(ctx, c.PgConn, selectColumns(columns))
+	if err != nil {
+		return err
+	}
+	if len(result.Rows) != 1 {
+		return errInvalidResponse
+	}
+	if err := scan(result.Rows[0], columns); err != nil {
+		return fmt.Errorf("%w: %w", errInvalidResponse, err)
+	}
+	if backendPID != c.PID() {
+		return errPooled
+	}
+	for i, answer := range answers {
+		q := &c.questions[i]
+		q.isGone = q.isGone || q.sql != "" && answer == nil
+		q.serverNow, q.lastStatement = fromEpoch(serverNow), fromEpoch(answer)
+	}
+	return nil
+}
+
+// fromEpoch converts a time since 1970. It returns the zero time for nil and 0.
+func fromEpoch(d *time.Duration) time.Time {
+	if d == nil || *d == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, int64(*d)).UTC()
+}
+
+// confirm records the answers of a poll that did not read pg_locks.
+func (t *lockTracker) confirm(answered []question, timing pollTiming) {
+	for _, q := range answered {
+		lock := t.locks[q.id]
+		o := lock.previous
+		switch {
+		case q.isGone:
+			lock.state.setUnknown()
+			lock.state.HolderGone = true // until pg_locks can be read again
+			continue
+		case q.sql == "" && q.serverNow.Sub(o.serverNow) > rereadAfter, q.sql != "" && lock.needsReading():
+			continue // the last reading expires
+		case o.activity.HasTerm: // any other session lives, but may have given up the lock
+			o.queriedAt, o.serverNow = q.serverNow, q.serverNow
+		}
+		o.pollTiming, o.lastStatement, o.activity.HeartbeatAge = timing, q.lastStatement, nil
+		if !q.lastStatement.IsZero() {
+			o.activity.HeartbeatAge = new(max(0, q.serverNow.Sub(q.lastStatement)))
+		}
+		lock.observe(o)
+	}
+}

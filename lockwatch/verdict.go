@@ -1,0 +1,98 @@
+package lockwatch
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/lockkey"
+)
+
+// Verdict says whether the holder of a lock leads, or why nobody does. It is empty while that is unknown.
+type Verdict string
+
+// The verdicts. Later versions can add reasons why nobody leads, so use [Verdict.Leads].
+const (
+	VerdictLeads      Verdict = "leads"
+	VerdictUnexpected Verdict = "unexpected" // the holder leads, but it is Foreign
+	VerdictFree       Verdict = "free"       // no session holds the lock exclusively
+	VerdictPrepared   Verdict = "prepared"   // the holder is a prepared transaction
+	VerdictNoReplica  Verdict = "no_replica" // a session that is no replica, such as psql, holds the lock of an election
+	VerdictSilent     Verdict = "silent"     // the holder's heartbeat is overdue; see [Lock.CheckInterval]
+	VerdictWaiting    Verdict = "waiting"    // a replica has the lock, but waits for transactions of earlier terms
+)
+
+// Leads reports whether the lock is known to have a leader.
+func (v Verdict) Leads() bool { return v == VerdictLeads || v == VerdictUnexpected }
+
+// verdict decides whether the holder leads. The state must already have the term of the observation.
+func (l *trackedLock) verdict(o observation) Verdict {
+	if o.holder == nil {
+		return VerdictFree
+	}
+	holder := l.state.Term.Holder
+	// Only the default election has replicas that take no lock of a term.
+	isStranger := l.key != lockkey.BackgroundLeader() || holder.Foreign ||
+		holder.ApplicationName == "psql" && !l.state.HasExpectedNames
+	switch {
+	case holder.PID == 0:
+		return VerdictPrepared
+	case o.sessionEnded && l.state.Known && l.state.Verdict != VerdictFree: // the poll has no details to decide by
+		return l.state.Verdict
+	case isStranger && isElection(l.key) && !o.activity.HasTerm:
+		return VerdictNoReplica
+	case l.heartbeat.overdue(o.activity) > 0:
+		return VerdictSilent
+	case o.waits:
+		return VerdictWaiting
+	case holder.Foreign:
+		return VerdictUnexpected
+	default:
+		return VerdictLeads
+	}
+}
+
+// isElection reports whether the key is that of an election, with or without a name. See [lockkey.Named].
+func isElection(key lockkey.Key) bool {
+	class, _, kind := key.Columns()
+	electionClass, _, electionKind := lockkey.BackgroundLeader().Columns()
+	return class == electionClass && kind == electionKind
+}
+
+// heartbeat knows how often the leader of a lock sends a statement.
+type heartbeat struct {
+	stated     time.Duration    // Lock.CheckInterval
+	assumed    time.Duration    // Config.CheckInterval
+	measured   [2]time.Duration // the last two pauses of a holder with a term; a late check shortens the next pause
+	isElection bool
+}
+
+// interval returns the check interval of the lock's leaders.
+func (h *heartbeat) interval() time.Duration {
+	return cmp.Or(max(0, h.stated), max(h.assumed, h.measured[0], h.measured[1]))
+}
+
+// measure records the time between two statements of a holder with a term. Short pauses are not between two checks.
+func (h *heartbeat) measure(pause time.Duration) {
+	if pause >= h.assumed/2 {
+		h.measured = [2]time.Duration{pause, h.measured[0]}
+	}
+}
+
+// overdue returns for how long the holder has been too silent to lead.
+//
+// A replica sends its next check after one interval, and steps down if that has no answer after another. The server
+// ends a silent session that has a term, so such a holder gets the benefit of the doubt until its pace is known.
+func (h *heartbeat) overdue(a Activity) time.Duration {
+	const replicaIntervals, otherIntervals, unknownPace = 2, 5, 5 * time.Minute
+	limit := replicaIntervals * h.interval()
+	switch {
+	case h.stated < 0 || a.HeartbeatAge == nil:
+		return 0
+	case h.stated > 0:
+	case a.HasTerm && h.measured[0] == 0:
+		limit = max(limit, unknownPace)
+	case !a.HasTerm && !h.isElection:
+		limit = otherIntervals * h.interval()
+	}
+	return max(0, *a.HeartbeatAge-limit)
+}
