@@ -177,6 +177,7 @@ func (e *Elector) askForLock(bounded context.Context, s *session, viaPooler bool
 			s.close()
 		}
 	}()
+	sent := time.Now()
 	answer, err := e.sendLockStatement(bounded, s, viaPooler)
 	switch {
 	case err != nil && s.conn.IsClosed() && bounded.Err() == nil:
@@ -185,7 +186,7 @@ func (e *Elector) askForLock(bounded context.Context, s *session, viaPooler bool
 		return "", "", err
 	}
 	answered = true
-	outcome, rest, _ = strings.Cut(answer, " ")
+	outcome, rest, _ = strings.Cut(e.metrics.terms.readClock(answer, sent), " ")
 	return outcome, rest, nil
 }
 

@@ -101,7 +101,7 @@ func TestElectorsShareGauge(t *testing.T) {
 				t.Errorf("New on a registry that has the gauge: %v", err)
 			}
 		}
-		if families, err := registry.Gather(); err != nil || len(families) != 4 || len(families[0].GetMetric()) != 1 {
+		if families, err := registry.Gather(); err != nil || len(families) != 6 || len(families[0].GetMetric()) != 1 {
 			t.Errorf("gathered %v, %v; want one series", families, err)
 		}
 		for kind, taken := range map[string]prometheus.Collector{

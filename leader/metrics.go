@@ -13,6 +13,7 @@ type metrics struct {
 	waits   prometheus.Gauge
 	refused prometheus.Counter
 	failed  prometheus.Counter
+	terms   *termLog
 }
 
 // newMetrics registers the metrics. It takes over those that reg already has. If reg is nil, nobody reads them.
@@ -38,6 +39,8 @@ func newMetrics(reg prometheus.Registerer) (metrics, error) {
 		Name: failed,
 		Help: "Checks in which this standby replica could not ask for the lock. A lock that is taken is no failure.",
 	}))
+	// A Registerer that takes only gauges and counters does without the times of terms.
+	m.terms, _ = register(reg, leads, newTermLog())
 	return m, errors.Join(err, errWaits, errRefused, errFailed)
 }
 

@@ -46,8 +46,8 @@ func TestMetricsOfNamedElectionsHaveItsName(t *testing.T) {
 				func(c *leader.Config) { c.Registerer = registry })
 		}
 		families, err := registry.Gather()
-		if err != nil || len(families) != 4 {
-			t.Fatalf("gathered %v, %v; want four metrics", families, err)
+		if err != nil || len(families) != 6 {
+			t.Fatalf("gathered %v, %v; want six metrics", families, err)
 		}
 		for _, family := range families {
 			var elections []string

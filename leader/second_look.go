@@ -32,8 +32,9 @@ func (e *Elector) lookAgain(ctx, bounded context.Context) error {
 		return pgconnect.ShuttingDown(e.held.conn, err)
 	}
 	defer s.close()
+	sent := time.Now()
 	answer, err := s.ask(bounded, e.statements.secondLook(e.held))
-	switch {
+	switch answer = e.metrics.terms.readClock(answer, sent); {
 	case err != nil:
 		return nil //nolint:nilerr // a connection that fails proves nothing
 	case answer == outcomeOtherServer:

@@ -71,8 +71,8 @@ func (s statements) isPooled(pid uint32) string {
 	return fmt.Sprintf(`SELECT CASE`+
 		` WHEN pg_catalog.int4eq(pg_catalog.pg_backend_pid(), '%d'::pg_catalog.int4) THEN '%s'`+
 		` WHEN pg_catalog.pg_is_in_recovery() THEN '%s'`+
-		` WHEN pg_catalog.pg_try_advisory_xact_lock_shared(%s) THEN '%s' ELSE '%s' END`,
-		int32(pid), outcomeDirect, outcomeRecovery, s.key, outcomePooled, outcomeRefused)
+		` WHEN pg_catalog.pg_try_advisory_xact_lock_shared(%s) THEN '%s' ELSE %s END`,
+		int32(pid), outcomeDirect, outcomeRecovery, s.key, outcomePooled, withClock(outcomeRefused))
 }
 
 // lockDirectly asks for the lock on a connection that was told to have backend pid. If the backend is another one, a
@@ -97,14 +97,20 @@ func (s statements) lock(branch string, atLeast uint64) string {
 	return `SELECT CASE` +
 		` WHEN pg_is_in_recovery() THEN '` + outcomeRecovery + `'` +
 		` WHEN ` + branch +
-		` WHEN NOT pg_try_advisory_lock(` + s.key + `) THEN '` + outcomeRefused + `'` +
+		` WHEN NOT pg_try_advisory_lock(` + s.key + `) THEN ` + withClock(outcomeRefused) +
 		` WHEN ` + setIdleTimeout(s.orphanBound) + ` IS NULL OR ` + s.showName +
 		` OR set_config('` + numberSetting + `',` +
 		fmt.Sprintf(` (greatest(%s, %d) | 1)::text, true) IS NULL THEN NULL`, micros("clock_timestamp()"), atLeast) +
 		` WHEN NOT pg_try_advisory_lock(` + s.barrier + ` | (` + number + `::int8 & 4294967295)) THEN '` + outcomeUnheld +
 		`'` +
 		` ELSE concat_ws(' ', '` + outcomeGranted + `', pg_backend_pid(), ` + number + `, ` +
-		micros("pg_postmaster_start_time()") + `, hashtext(current_database())) END`
+		micros("pg_postmaster_start_time()") + `, hashtext(current_database()), ` + withClock("") + `) END`
+}
+
+// withClock writes an outcome, followed by an @, the server's time and the time when the server started.
+func withClock(outcome string) string {
+	return `pg_catalog.concat('` + outcome + `@', pg_catalog.extract('epoch', pg_catalog.clock_timestamp()), ' ',` +
+		` pg_catalog.extract('epoch', pg_catalog.pg_postmaster_start_time()))`
 }
 
 // numberSetting is where the lock statement keeps the term's number for its own length.
@@ -146,7 +152,7 @@ func (s statements) secondLook(held *session) string {
 		fmt.Sprintf(` WHEN %s <> %d THEN '%s'`, micros("pg_postmaster_start_time()"), held.started, outcomeOtherServer) +
 		` WHEN pg_try_advisory_xact_lock_shared(` + arguments(s.leaderKey.Term(held.number)) + `) THEN '` + outcomeFree +
 		`'` +
-		` ELSE '` + outcomeBlocked + `' END`
+		` ELSE ` + withClock(outcomeBlocked) + ` END`
 }
 
 const inThisDatabase = `locktype = 'advisory' AND granted` +

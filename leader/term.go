@@ -20,6 +20,7 @@ type term struct {
 	termctx.Term
 	checked  atomic.Pointer[time.Time] // when the last good check was sent
 	watchdog *time.Timer               // ends the term once it is stale
+	logEnd   func()                    // records the end in the metrics
 	contexts map[*termContext]struct{} // guarded by Elector.mu
 }
 
@@ -114,6 +115,7 @@ func (e *Elector) startTerm(ctx context.Context, s *session, sent time.Time) boo
 	}, contexts: make(map[*termContext]struct{})}
 	t.checked.Store(&sent)
 	t.watchdog = time.AfterFunc(e.untilStale(sent), func() { e.endStaleTerm(t) })
+	t.logEnd = e.metrics.terms.begin(func() time.Duration { return e.staleAfter() - time.Since(*t.checked.Load()) })
 	e.current.Store(t)
 	e.metrics.leads.Set(1)
 	if e.nextTermBegan != nil {
@@ -146,6 +148,7 @@ func (e *Elector) endTermLocked() {
 		return
 	}
 	t.watchdog.Stop()
+	t.logEnd()
 	e.metrics.leads.Set(0)
 	for m := range t.contexts {
 		m.cancel(ErrLeadershipLost)

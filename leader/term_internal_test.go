@@ -37,7 +37,7 @@ func (s hookGauge) Set(float64) { s.hook() }
 
 // I2: The gauge is 0 before the contexts of the term end.
 func TestGaugeIsZeroBeforeContextsEnd(t *testing.T) {
-	e := &Elector{interval: time.Hour, metrics: metrics{leads: hookGauge{hook: func() {}}}}
+	e := &Elector{interval: time.Hour, metrics: metrics{terms: newTermLog(), leads: hookGauge{hook: func() {}}}}
 	e.startTerm(t.Context(), &session{number: 1}, time.Now())
 	ctx, leave, _ := e.join(t.Context(), e.current.Load())
 	defer leave()
