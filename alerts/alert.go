@@ -27,6 +27,10 @@ import (
 //	$recent      the time in which there is a sample, even if a scrape fails
 //	$interval    the check interval in seconds
 //	$scrape      the scrape interval
+//	$handover    the longest healthy handover in seconds
+//	$threshold   the longest episode without a warning, in seconds
+//	$instant     an offset that leaves out only the current evaluation
+//	$(F)         the value of the formula F; $seconds(F) is the same in seconds
 //
 // Tabs in the expression only indent the Go code.
 type alert struct {
@@ -47,16 +51,24 @@ const (
 )
 
 // all returns all alerts in the order of the rule file.
-func all() []alert { return slices.Concat(leaderAlerts(), exporterAlerts(), workAlerts()) }
+func all(p Params) []alert {
+	return slices.Concat(leaderAlerts(p), episodeAlerts(), exporterAlerts(), workAlerts())
+}
 
-var metric = regexp.MustCompile(`\b(?:plexsphere|leader|background)_\w+(?:\{[^}]*\})?`)
+// indent indents all lines but the first.
+func indent(expr string) string { return strings.ReplaceAll(expr, "\n", "\n  ") }
+
+var (
+	metric        = regexp.MustCompile(`\b(?:plexsphere|leader|background)_[\w:]+(?:\{[^}]*\})?`)
+	inlineFormula = regexp.MustCompile(`\$(seconds)?\((max\([^)]*\)|[^)]*)\)`)
+)
 
 // rule returns the alert rule for these parameters.
 func (a alert) rule(p Params) rule {
 	fill := a.filler(p)
 	return rule{
 		Alert:       a.name,
-		Expr:        fill(a.query(p)),
+		Expr:        a.query(p),
 		For:         a.wait.duration(p),
 		Labels:      map[string]string{"severity": a.severity},
 		Annotations: &annotations{fill(a.summary), fill(a.description), p.RunbookBaseURL + "/" + a.name + ".md"},
@@ -64,18 +76,25 @@ func (a alert) rule(p Params) rule {
 	}
 }
 
-// query returns the expression with the selector at each metric.
+// query returns the expression for these parameters, with the selector at each metric.
 func (a alert) query(p Params) string {
-	expr := strings.TrimSpace(strings.ReplaceAll(a.expr, "\t", "")) + "\n"
-	if p.Selector == "" {
-		return expr
+	expr := a.expr
+	if p.Format == FormatGrafana {
+		expr = withoutRecords(expr, records(p))
 	}
-	return metric.ReplaceAllStringFunc(expr, func(series string) string {
-		if matched, found := strings.CutSuffix(series, "}"); found {
-			return matched + ",$selector}"
+	expr = strings.TrimSpace(strings.ReplaceAll(expr, "\t", "")) + "\n"
+	return a.filler(p)(metric.ReplaceAllStringFunc(expr, func(series string) string {
+		matcher := "$selector"
+		if recorded.MatchString(series) && p.ruleSet() != "" {
+			matcher = fmt.Sprintf("rule_set=%q", p.ruleSet())
+		} else if p.Selector == "" {
+			return series
 		}
-		return series + "{$selector}"
-	})
+		if matched, found := strings.CutSuffix(series, "}"); found {
+			return matched + "," + matcher + "}"
+		}
+		return series + "{" + matcher + "}"
+	}))
 }
 
 // filler returns a function that fills in the placeholders.
@@ -86,7 +105,7 @@ func (a alert) filler(p Params) func(string) string {
 	}
 	deployment := strings.Join(labels, ", ")
 	window := a.window.duration(p)
-	return strings.NewReplacer(
+	placeholders := strings.NewReplacer(
 		"by (deployment", "by ("+strings.Join(p.GroupBy, ", "),
 		"on (deployment", "on ("+strings.Join(p.GroupBy, ", "),
 		"$deployment", deployment,
@@ -102,5 +121,18 @@ func (a alert) filler(p Params) func(string) string {
 		"$recent", recent.duration(p).String(),
 		"$interval", fmt.Sprint(p.CheckInterval.Seconds()),
 		"$scrape", model.Duration(p.ScrapeInterval).String(),
-	).Replace
+		"$handover", fmt.Sprint(p.longestHandover().Seconds()),
+		"$threshold", fmt.Sprint(p.threshold().Seconds()),
+		"$instant", model.Duration(max(time.Millisecond, p.EvaluationInterval/3)).String(),
+	)
+	return func(text string) string {
+		return placeholders.Replace(inlineFormula.ReplaceAllStringFunc(text, func(placeholder string) string {
+			found := inlineFormula.FindStringSubmatch(placeholder)
+			value := formula(found[2]).duration(p)
+			if found[1] != "" {
+				return fmt.Sprint(time.Duration(value).Seconds())
+			}
+			return value.String()
+		}))
+	}
 }

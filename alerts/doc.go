@@ -4,14 +4,14 @@
 // each alert has a formula for its `for`, which depends on the check interval, the scrape interval, the scrape timeout
 // and the evaluation interval.
 //
-// Each alert is one value in leader.go, exporter.go or work.go. "make golden" updates everything that repeats its data:
-// the rules in deploy/prometheus and the table in docs/alerts.md.
+// Each alert and each recording rule is one value. "make golden" updates everything that repeats their data: the rules
+// in this folder and in deploy, and the table in docs/alerts.md.
 //
 // # One fault, one alert
 //
-// BackgroundLeaderMissing fires whenever no replica is known to lead, whatever the reason. Its text names the reason.
-// Alerts about the exporter and the holder fire only while a replica leads. So no alert needs to mute another one, and
-// the alerts work the same in Grafana, which has no inhibit rules.
+// BackgroundLeaderMissing fires whenever no replica is known to lead, whatever the reason, and lasts until a leader
+// survives. Its text names the reason. Alerts about the exporter and the holder are silent meanwhile. A gap or an
+// overlap gets a warning when it has ended without a page. So Alertmanager needs no inhibit rules.
 //
 // Most rules look at the samples of the last 2 S + T. A single failed scrape does not resolve an alert.
 //

@@ -1,7 +1,10 @@
 package alerts
 
-// whileLed ends the condition of an alert that would otherwise only repeat BackgroundLeaderMissing.
-const whileLed = "\nand on (deployment, election)\n" + leads
+// unlessMissing ends the condition of an alert that would otherwise only repeat BackgroundLeaderMissing.
+func unlessMissing(labels string) string {
+	return "\n# Without a leader, the page names the reason.\nunless on (" + labels + ") background_leader:unled:replicas" +
+		unplanned
+}
 
 // exporterAlerts check the session that holds the lock, and the exporter itself.
 func exporterAlerts() []alert { //nolint:funlen // a table
@@ -10,8 +13,10 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 			name:     "BackgroundLeaderHeartbeatStale",
 			severity: warning,
 			expr: `max by (deployment, election, target, datname) ` +
-				`(last_over_time(leader_lock_holder_heartbeat_age_seconds{lock="background-leader"}[$recent])) > $seconds` +
-				whileLed,
+				`(last_over_time(leader_lock_holder_heartbeat_age_seconds{lock="background-leader"}[$recent])) > $seconds
+				# The exporter knows whether this lock has another check interval, or none.
+				unless on (deployment, election, target, datname) leader_lock_led{lock="background-leader"} == 1` +
+				unlessMissing("deployment, election"),
 			window:  "5 CI",
 			wait:    lasting,
 			reason:  "The server ends the session of a silent leader after 4 check intervals.",
@@ -24,7 +29,8 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 			name:     "BackgroundLeaderForeignHolder",
 			severity: warning,
 			expr: `max by (deployment, election, target, datname) ` +
-				`(last_over_time(leader_lock_foreign_holder{lock="background-leader"}[$recent])) == 1` + whileLed,
+				`(last_over_time(leader_lock_foreign_holder{lock="background-leader"}[$recent])) == 1` +
+				unlessMissing("deployment, election"),
 			wait:    lasting,
 			reason:  "A new leader replaces the value with the next scrape.",
 			summary: "A replica of $election leads, but an unexpected session holds the lock.",
@@ -36,31 +42,34 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 		{
 			name:     "LeaderExporterDown",
 			severity: warning,
-			expr: "max by (deployment) (last_over_time(plexsphere_background_leader[$recent])) == 1\nunless\n" +
-				"count by (deployment) (leader_lock_up)",
+			expr: `
+				(
+				  group by (deployment) (last_over_time(plexsphere_background_leader[$recent]))
+				  # Without the replicas' metrics, only the past shows that there should be an exporter.
+				  or group by (deployment) (count_over_time(leader_lock_up[6h]))
+				)
+				unless count by (deployment) (leader_lock_up)` + unlessMissing("deployment"),
 			wait:    handover,
 			reason:  "A restart of the exporter takes less time.",
 			summary: "No exporter reports on $deployment.",
-			description: "For at least $wait, Prometheus has not scraped an exporter that watches $deployment. A replica " +
-				"leads, but nothing verifies it.",
+			description: "For at least $wait, Prometheus has not scraped an exporter that watches $deployment. Nothing " +
+				"verifies who leads.",
 		},
-		// If no replica leads either, BackgroundLeaderMissing fires.
 		{
 			name:     "LeaderExporterTargetDown",
 			severity: warning,
-			expr: "max by (deployment, target) (last_over_time(leader_lock_up[$recent])) == 0\nand on (deployment)\n" +
-				leads,
-			wait:    handover,
-			reason:  "A restart of the server takes less time.",
-			summary: "The exporter cannot ask the database of $deployment who leads.",
+			expr:     "max by (deployment, target) (last_over_time(leader_lock_up[$recent])) == 0" + unlessMissing("deployment"),
+			wait:     handover,
+			reason:   "A restart of the server takes less time.",
+			summary:  "The exporter cannot ask the database of $deployment who leads.",
 			description: "For at least $wait, leader_lock_up has been {{ $value }} for target {{ $labels.target }}, " +
-				"$deployment. A replica leads, but nothing verifies it.$failure",
+				"$deployment. Nothing verifies who leads.$failure",
 		},
 		{
 			name:     "LeaderExporterOnStandby",
 			severity: warning,
-			expr: "max by (deployment, target) (last_over_time(leader_lock_database_in_recovery[$recent])) == 1\n" +
-				"and on (deployment)\n" + leads,
+			expr: "max by (deployment, target) (last_over_time(leader_lock_database_in_recovery[$recent])) == 1" +
+				unlessMissing("deployment"),
 			wait:    handover,
 			reason:  "A promotion to primary takes less time.",
 			summary: "The exporter watches a hot standby of $deployment.",

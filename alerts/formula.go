@@ -11,8 +11,8 @@ import (
 )
 
 // formula is a duration that depends on the intervals. It is a sum such as "5 CI + S + T + E", or the maximum of
-// several sums, such as "max(60 CI, 20 S)". CI is the check interval, S the scrape interval, T the scrape timeout and E
-// the evaluation interval.
+// several sums, such as "max(60 CI, 20 S)". CI is the check interval, S the scrape interval, T the scrape timeout, E
+// the evaluation interval and W the group_wait of Alertmanager.
 type formula string
 
 const (
@@ -33,6 +33,15 @@ const (
 	// fires. Some senders write no staleness markers, such as Grafana Alloy and the OpenTelemetry Collector. Without this
 	// limit, the last value of a replica that is gone would count for five minutes.
 	recent formula = "2 S + T"
+
+	// survival is how long a leader must lead to count as one that does not crash.
+	survival formula = "max(12 CI, 4 S)"
+
+	// fresh is how long the rules see an episode after its end. They wait for a replica that is gone for [recent].
+	fresh formula = "4 S + T + E"
+
+	// remembered is how far the rules look back for what an episode has already caused, while it is [fresh].
+	remembered = fresh + " + " + recent + " + 2 E + W"
 )
 
 // duration returns the value of f for these intervals, rounded up to whole seconds. An empty formula is 0.
@@ -41,7 +50,7 @@ func (f formula) duration(p Params) model.Duration {
 		return 0
 	}
 	intervals := map[string]time.Duration{
-		"CI": p.CheckInterval, "S": p.ScrapeInterval, "T": p.ScrapeTimeout, "E": p.EvaluationInterval,
+		"CI": p.CheckInterval, "S": p.ScrapeInterval, "T": p.ScrapeTimeout, "E": p.EvaluationInterval, "W": p.GroupWait,
 	}
 	var longest time.Duration
 	for sum := range strings.SplitSeq(strings.TrimSuffix(strings.TrimPrefix(string(f), "max("), ")"), ", ") {

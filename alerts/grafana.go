@@ -48,7 +48,7 @@ type grafanaQuery struct {
 func grafanaRules(p Params) grafanaFile {
 	const query, condition, expression = "A", "B", "__expr__"
 	group := grafanaGroup{1, groupName, groupName, model.Duration(p.EvaluationInterval), nil}
-	for _, a := range all() {
+	for _, a := range all(p) {
 		r := a.rule(p)
 		group.Rules = append(group.Rules, grafanaRule{
 			UID: r.Alert, Title: r.Alert, Condition: condition, NoDataState: "OK", ExecErrState: "Error",

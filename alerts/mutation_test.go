@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/alerts"
 )
 
 // equivalentMutants returns the mutants that do not change a rule's behaviour, and why. The keys are the alert and the
@@ -131,10 +133,13 @@ func survivors(t *testing.T, alert string, mutants []mutant) map[int]bool {
 
 func writeMutants(t *testing.T, dir string, mutants []mutant, alive map[int]bool) string {
 	t.Helper()
-	group := shippedGroup{Name: "mutated"}
+	alert := mutants[0].rule.Alert
+	group := shippedGroup{Name: "mutated", Rules: slices.DeleteFunc(
+		rulesFor(t, alerts.Params{}, readFile(t, testFiles(t, alert)[0])), func(r shippedRule) bool { return r.Alert == alert })}
 	for _, i := range slices.Sorted(maps.Keys(alive)) {
 		rule := mutants[i].rule
 		rule.Alert += "__" + strconv.Itoa(i)
+		rule.Expr = strings.ReplaceAll(rule.Expr, alert, rule.Alert)
 		rule.Expr = strings.TrimSpace(rule.Expr) // yaml.v3 cannot write a multi-line text that begins with a space
 		group.Rules = append(group.Rules, rule)
 	}
@@ -200,6 +205,7 @@ type mutant struct {
 func mutants(t *testing.T, rule shippedRule) []mutant {
 	t.Helper()
 	var all []mutant
+	rule.Expr = regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(rule.Expr, "")
 	for _, m := range mutations() {
 		for n, at := range m.pattern.FindAllStringSubmatchIndex(rule.Expr, -1) {
 			old := rule.Expr[at[2]:at[3]]

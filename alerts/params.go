@@ -24,6 +24,12 @@ type Params struct {
 	// EvaluationInterval is how often Prometheus evaluates the rules. Zero means 15s. For FormatGrafana, it is a multiple
 	// of 10s, and zero means 20s.
 	EvaluationInterval time.Duration
+	// GroupWait is the group_wait of Alertmanager. The warnings about gaps and overlaps last ten times as long, which is
+	// the default group_interval. Zero means 30s.
+	GroupWait time.Duration
+	// EpisodeThreshold is the length that a gap or an overlap must exceed for a warning. It must not be less than
+	// CheckInterval. An episode of up to 1.1 check intervals never gets a warning, which is also what zero means.
+	EpisodeThreshold time.Duration
 	// GroupBy lists the labels that identify a deployment. The metrics of the replicas and of the exporter must have them.
 	// Empty means the label deployment.
 	GroupBy []string
@@ -54,6 +60,14 @@ const (
 	FormatGrafana        Format = "grafana"        // a provisioning file for Grafana's own alerting
 )
 
+const defaultLock = "background-leader"
+
+// longestHandover is one check interval, and a tenth of it for the handover itself.
+func (p Params) longestHandover() time.Duration { return p.CheckInterval + p.CheckInterval/10 }
+
+// threshold is the length of the longest episode without a warning.
+func (p Params) threshold() time.Duration { return max(p.EpisodeThreshold, p.longestHandover()) }
+
 func (p Params) withDefaults() Params {
 	setDefault(&p.CheckInterval, 5*time.Second)
 	setDefault(&p.ScrapeInterval, 15*time.Second)
@@ -62,7 +76,8 @@ func (p Params) withDefaults() Params {
 		setDefault(&p.EvaluationInterval, 2*grafanaStep)
 	}
 	setDefault(&p.EvaluationInterval, 15*time.Second)
-	setDefault(&p.Lock, "background-leader")
+	setDefault(&p.GroupWait, 30*time.Second)
+	setDefault(&p.Lock, defaultLock)
 	setDefault(&p.RunbookBaseURL, "https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks")
 	setDefault(&p.Format, FormatPrometheus)
 	if len(p.GroupBy) == 0 {
@@ -90,6 +105,8 @@ func (p Params) validate() error {
 		checkInterval("ScrapeInterval", p.ScrapeInterval, 2*time.Minute),
 		checkInterval("ScrapeTimeout", p.ScrapeTimeout, p.ScrapeInterval),
 		checkInterval("EvaluationInterval", p.EvaluationInterval, time.Hour),
+		checkInterval("GroupWait", p.GroupWait, time.Hour),
+		checkThreshold(p),
 		checkGroupBy(p.GroupBy),
 		forParameter("Selector", checkSelector(p.Selector)),
 		checkRunbookBaseURL(p.RunbookBaseURL),
@@ -111,6 +128,14 @@ func checkInterval(name string, d, most time.Duration) error {
 		return fmt.Errorf("%s: %s is not between 1ms and %s", name, d, most)
 	case d%time.Millisecond != 0:
 		return fmt.Errorf("%s: %s is not a whole number of milliseconds", name, d)
+	}
+	return nil
+}
+
+func checkThreshold(p Params) error {
+	if p.EpisodeThreshold != 0 && p.EpisodeThreshold < p.CheckInterval {
+		return fmt.Errorf("EpisodeThreshold: %s is less than the check interval (%s), which a healthy handover can take",
+			p.EpisodeThreshold, p.CheckInterval)
 	}
 	return nil
 }

@@ -77,6 +77,9 @@ func TestRulesReportAllInvalidParams(t *testing.T) {
 			`DataSourceUID: missing, but Format "grafana" needs it`,
 			"EvaluationInterval: 15s is not a multiple of 10s, as Grafana requires",
 		}},
+		{"episodes", alerts.Params{GroupWait: -1, EpisodeThreshold: time.Second}, []string{
+			"GroupWait: -1ns is not", "EpisodeThreshold: 1s is less than the check interval (5s)",
+		}},
 		{"all at once", alerts.Params{
 			CheckInterval: -1, GroupBy: []string{"job"}, Selector: "x", RunbookBaseURL: "x", Format: "x",
 		}, []string{
@@ -113,7 +116,7 @@ func TestSelectorAndLabelsAreInEveryRule(t *testing.T) {
 		if strings.Contains(line, "deployment") || strings.Contains(line, `lock="background-leader"`) {
 			t.Errorf("a label of the default Params in %q", line)
 		}
-		if strings.Contains(line, "summary: ") || strings.Contains(line, "description: ") {
+		if strings.Contains(line, "{{") {
 			continue
 		}
 		metrics := strings.Count(line, "plexsphere_") + strings.Count(line, "leader_lock_") +

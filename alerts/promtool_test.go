@@ -38,11 +38,12 @@ func command(tb testing.TB, name string, args ...string) (string, error) {
 
 // shippedRule has the fields of an alert rule that the tests read.
 type shippedRule struct {
-	Alert       string            `yaml:"alert"`
+	Alert       string            `yaml:"alert,omitempty"`
+	Record      string            `yaml:"record,omitempty"`
 	Expr        string            `yaml:"expr"`
 	For         string            `yaml:"for,omitempty"`
 	Labels      map[string]string `yaml:"labels"`
-	Annotations map[string]string `yaml:"annotations"`
+	Annotations map[string]string `yaml:"annotations,omitempty"`
 }
 
 type shippedFile struct {
@@ -59,14 +60,68 @@ func shippedRules(tb testing.TB) []shippedRule {
 	return parseRules(tb, mustRules(tb, alerts.Params{}))
 }
 
+// parseRules returns the alerts of a rule file.
 func parseRules(tb testing.TB, content string) []shippedRule {
+	tb.Helper()
+	return slices.DeleteFunc(parseAllRules(tb, content), func(r shippedRule) bool { return r.Alert == "" })
+}
+
+// rulesFor returns the rules that the text names, and those that they need. promtool is much faster without the others.
+func rulesFor(tb testing.TB, p alerts.Params, text string) (needed []shippedRule) {
+	tb.Helper()
+	all := parseAllRules(tb, mustRules(tb, p))
+	for before := -1; before < len(needed); {
+		before = len(needed)
+		needed = slices.DeleteFunc(slices.Clone(all), func(r shippedRule) bool {
+			return !strings.Contains(text, r.Alert+r.Record)
+		})
+		for _, rule := range needed {
+			text += rule.Expr
+		}
+	}
+	return needed
+}
+
+func ruleFile(tb testing.TB, rules []shippedRule) string {
+	tb.Helper()
+	content, err := yaml.Marshal(shippedFile{[]shippedGroup{{Name: "test", Rules: rules}}})
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return string(content)
+}
+
+// runTests runs promtool tests on these rules, whatever rule file they name.
+func runTests(t *testing.T, rules, tests string) {
+	t.Helper()
+	dir := t.TempDir()
+	tests = strings.Replace(tests, "../../deploy/prometheus/", "", 1)
+	for name, content := range map[string]string{shipped: rules, "test.yaml": tests} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if out, err := promtool(t, "test", "rules", filepath.Join(dir, "test.yaml")); err != nil {
+		t.Errorf("%v\n%.5000s", err, out)
+	}
+}
+
+func readFile(tb testing.TB, path string) string {
+	tb.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return string(content)
+}
+
+func parseAllRules(tb testing.TB, content string) []shippedRule {
 	tb.Helper()
 	var file shippedFile
 	if err := yaml.Unmarshal([]byte(content), &file); err != nil {
 		tb.Fatal(err)
 	}
-	isRecord := func(r shippedRule) bool { return r.Alert == "" }
-	return slices.DeleteFunc(file.Groups[0].Rules, isRecord)
+	return file.Groups[0].Rules
 }
 
 // testFiles returns the promtool test files of an alert.
@@ -99,9 +154,8 @@ func TestPromtoolTestsPass(t *testing.T) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".test.yaml"), func(t *testing.T) {
 			t.Parallel()
-			if out, err := promtool(t, "test", "rules", file); err != nil {
-				t.Errorf("%v\n%s", err, out)
-			}
+			tests := readFile(t, file)
+			runTests(t, ruleFile(t, rulesFor(t, alerts.Params{}, tests)), tests)
 		})
 	}
 }

@@ -4,14 +4,9 @@ package alerts_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"gopkg.in/yaml.v3"
 
 	"github.com/plexsphere/leader-exporter/alerts"
 )
@@ -24,6 +19,8 @@ const (
 	ends     = 45 * time.Minute
 	finished = ends + 5*time.Minute
 )
+
+const pages = "BackgroundLeaderMissing BackgroundLeaderMultiple BackgroundLeaderPhantom"
 
 // scenario is a promtool test. It can contain several deployments.
 type scenario struct {
@@ -83,24 +80,13 @@ func (s *scenario) expect(at time.Duration, query string, samples ...string) {
 // runScenarios runs promtool once for all scenarios.
 func runScenarios(t *testing.T, rules string, all []*scenario) {
 	t.Helper()
-	dir := t.TempDir()
-	test := filepath.Join(dir, "scenarios.test.yaml")
 	var content strings.Builder
 	content.WriteString("rule_files: [" + shipped + "]\nevaluation_interval: 15s\ntests:\n")
 	for _, s := range all {
 		content.WriteString("  - interval: 15s\n    input_series:\n" + s.series.String() + "    promql_expr_test:\n" +
 			s.checks.String())
 	}
-	for path, content := range map[string]string{
-		filepath.Join(dir, shipped): rules, test: content.String(),
-	} {
-		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if out, err := promtool(t, "test", "rules", test); err != nil {
-		t.Errorf("%v\n%.5000s", err, out)
-	}
+	runTests(t, rules, content.String())
 }
 
 func always(time.Duration) (int, bool) { return 1, true }
@@ -137,13 +123,7 @@ func TestLongCrashLoopsPageOnce(t *testing.T) {
 			all = append(all, crashLoops(up*time.Second, down*time.Second))
 		}
 	}
-	// Without the warnings, promtool takes a tenth of the time.
-	pages := slices.DeleteFunc(shippedRules(t), func(r shippedRule) bool { return r.Labels["severity"] != "critical" })
-	rules, err := yaml.Marshal(shippedFile{[]shippedGroup{{Name: "pages", Rules: pages}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	runScenarios(t, string(rules), all)
+	runScenarios(t, ruleFile(t, rulesFor(t, alerts.Params{}, pages)), all)
 }
 
 // crashLoops returns a scenario with nine deployments whose replicas crash in this rhythm.

@@ -36,8 +36,12 @@ func document(p Params) any {
 	if p.Format == FormatGrafana {
 		return grafanaRules(p)
 	}
-	rules := []rule{objective(p)}
-	for _, a := range all() {
+	var rules []rule
+	for _, r := range records(p) {
+		rules = append(rules, r.rule(p))
+	}
+	rules = append(rules, objective(p))
+	for _, a := range all(p) {
 		rules = append(rules, a.rule(p))
 	}
 	body := file{Groups: []group{{groupName, model.Duration(p.EvaluationInterval), rules}}}
@@ -53,13 +57,18 @@ func head(p Params) string {
 	if p.Format != FormatPrometheus {
 		format = " --format=" + string(p.Format)
 	}
+	if p.EpisodeThreshold != 0 {
+		format += " --episode-threshold=" + p.EpisodeThreshold.String()
+	}
 	return fmt.Sprintf(`# Alert rules for the background leader. If your intervals or labels differ, generate your own:
 #   leader-exporter rules --check-interval=%s --scrape-interval=%s --scrape-timeout=%s \
-#     --evaluation-interval=%s --group-by=%s%s
-# CI is the check interval, S the scrape interval, T the scrape timeout and E the evaluation interval.
+#     --evaluation-interval=%s --group-wait=%s --group-by=%s%s
+# CI is the check interval, S the scrape interval, T the scrape timeout, E the evaluation interval and W the group_wait
+# of Alertmanager. The recording rules come first, because the alerts use them. In PromQL, "and" and "unless" bind more
+# tightly than "or".
 `,
 		model.Duration(p.CheckInterval), model.Duration(p.ScrapeInterval), model.Duration(p.ScrapeTimeout),
-		model.Duration(p.EvaluationInterval), strings.Join(p.GroupBy, " --group-by="), format)
+		model.Duration(p.EvaluationInterval), model.Duration(p.GroupWait), strings.Join(p.GroupBy, " --group-by="), format)
 }
 
 // file is a Prometheus rule file.

@@ -70,7 +70,7 @@ func TestAnnotationsAreCompleteSentences(t *testing.T) {
 			}
 		}
 		since := "For at least " + rule.For
-		if rule.For == "" {
+		if rule.Alert == "BackgroundLeaderFlapping" {
 			since = "Within the last 20m"
 		}
 		for _, annotation := range []string{"summary", "description"} {

@@ -65,7 +65,8 @@ func withResult(p Params, query string, labels []string, text string) string {
 	}
 	values := ""
 	for _, label := range labels {
-		values += " $labels." + label
+		values += ` (or $labels.` + label + ` "")` // in old versions of vmalert, a missing label is nil
 	}
-	return "{{ with printf `" + query + "`" + values + " | query }}{{ with first . }}" + text + "{{ end }}{{ end }}"
+	return "\n{{- with printf `" + query + "`" + values + " | query }}\n  {{- with first . }}" + text +
+		"{{ end }}\n{{- end }}"
 }

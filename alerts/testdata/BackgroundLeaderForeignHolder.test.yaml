@@ -162,3 +162,23 @@ tests:
       - expr: sum by (deployment, target, datname) (ALERTS{alertname="BackgroundLeaderForeignHolder", alertstate="firing"})
         eval_time: 275s
         exp_samples: []
+  - name: no replica was ever scraped
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_foreign_holder{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '1x50'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderForeignHolder", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]
+  - name: planned downtime, which ends after two minutes
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_foreign_holder{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '1x50'}
+      - {series: 'background_leader_planned_downtime{deployment="prod"}', values: '1x8 0x41'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderForeignHolder", alertstate="firing"}[1h])
+        eval_time: 225s
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderForeignHolder", alertstate="firing"})
+        eval_time: 270s
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

@@ -192,7 +192,7 @@ tests:
       - {series: 'leader_lock_held{deployment="prod", target="main", datname="app", lock="migrations", instance="exp"}', values: '1x80'}
       - {series: 'leader_lock_held{deployment="stage", target="main", datname="app", lock="background-leader", instance="exp", election="mail"}', values: '1x10 0x2 1x68'}
     alert_rule_test:
-      - {eval_time: 165s, alertname: BackgroundLeaderMissing, exp_alerts: []}
+      - {eval_time: 160s, alertname: BackgroundLeaderMissing, exp_alerts: []}
     promql_expr_test:
       - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"})
         eval_time: 170s
@@ -300,7 +300,7 @@ tests:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x5 stale'}
       - {series: 'background_leader_planned_downtime{deployment="prod"}', values: '1x10 0x90'}
     alert_rule_test:
-      - {eval_time: 175s, alertname: BackgroundLeaderMissing, exp_alerts: []}
+      - {eval_time: 170s, alertname: BackgroundLeaderMissing, exp_alerts: []}
     promql_expr_test:
       - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"})
         eval_time: 185s
@@ -378,3 +378,82 @@ tests:
         exp_samples:
           - {labels: '{deployment="prod"}', value: 1}
           - {labels: '{deployment="prod", election="billing"}', value: 1}
+  - name: only the exporter is scraped, and the holder stops leading after a minute
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_terms_total{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '1x50'}
+      - {series: 'leader_lock_held{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '1x50'}
+      - {series: 'leader_lock_led{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '1x4 0x45'}
+      - {series: 'leader_lock_led{deployment="prod", target="main", datname="app", lock="other"}', values: '1x50'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1h])
+        eval_time: 155s
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"})
+        eval_time: 175s
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]
+  - name: the alert stays until a leader survives
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '0x8 1x41'}
+      - {series: 'leader_lock_term_age_seconds{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '_x9 59x7 60x33'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: BackgroundLeaderMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, deployment: prod}
+            exp_annotations:
+              summary: No replica leads the background work of deployment prod.
+              description: For at least 1m5s, no leader of deployment prod has lasted 1m. The leaders may keep crashing.
+              runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"})
+        eval_time: 250s
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]
+      - expr: ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}
+        eval_time: 255s
+        exp_samples: []
+  - name: a young leader does not turn a pending alert into a page
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '0x2 1x47'}
+      - {series: 'leader_lock_term_age_seconds{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '_x3 59x47'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1h])
+        eval_time: 3m
+        exp_samples: []
+  - name: every scrape finds a leader, but each one crashes
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x50'}
+      - {series: 'plexsphere_background_leader_clock_timestamp_seconds{deployment="prod", instance="a"}', values: '0+15x50'}
+      - {series: 'plexsphere_background_leader_joined_timestamp_seconds{deployment="prod", instance="a"}', values: '-1000x50'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="a", ago="0"}', values: '0+15x50'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="a", ago="0"}', values: '3+15x50'}
+    alert_rule_test:
+      - eval_time: 110s
+        alertname: BackgroundLeaderMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, deployment: prod}
+            exp_annotations:
+              summary: No replica leads the background work of deployment prod.
+              description: For at least 1m5s, no leader of deployment prod has lasted 1m. The leaders may keep crashing.
+              runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1h])
+        eval_time: 100s
+        exp_samples: []
+  - name: a replica leads again and again without a crash
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x50'}
+      - {series: 'plexsphere_background_leader_clock_timestamp_seconds{deployment="prod", instance="a"}', values: '0+15x50'}
+      - {series: 'plexsphere_background_leader_joined_timestamp_seconds{deployment="prod", instance="a"}', values: '-1000x50'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="a", ago="0"}', values: '0+15x50'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="a", ago="0"}', values: '3+15x50'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="a", ago="1"}', values: '-15+15x50'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="a", ago="1"}', values: '-1+15x50'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1h])
+        eval_time: 3m
+        exp_samples: []

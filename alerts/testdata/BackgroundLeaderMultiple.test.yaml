@@ -154,3 +154,16 @@ tests:
         eval_time: 155s
         exp_samples:
           - {labels: '{deployment="prod"}', value: 1}
+  - name: the claims come from short terms, until one lasts
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x50'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="b"}', values: '1x50'}
+      - {series: 'leader_lock_term_age_seconds{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '39x11 40x38'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMultiple", alertstate="firing"}[1h])
+        eval_time: 3m
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMultiple", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

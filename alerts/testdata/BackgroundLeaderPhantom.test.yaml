@@ -203,3 +203,16 @@ tests:
       - expr: sum by (deployment) (ALERTS{alertname="BackgroundLeaderPhantom", alertstate="firing"})
         eval_time: 275s
         exp_samples: []
+  - name: the claims come from short terms, until one lasts
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x50'}
+      - {series: 'leader_lock_held{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '0x50'}
+      - {series: 'leader_lock_term_age_seconds{deployment="prod", target="main", datname="app", lock="background-leader"}', values: '39x11 40x38'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderPhantom", alertstate="firing"}[1h])
+        eval_time: 3m
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderPhantom", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

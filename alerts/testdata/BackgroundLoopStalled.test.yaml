@@ -24,7 +24,7 @@ tests:
       - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="ok"}', values: '0+1x40 40x80'}
       - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="error"}', values: '0x120'}
     alert_rule_test:
-      - {eval_time: 1545s, alertname: BackgroundLoopStalled, exp_alerts: []}
+      - {eval_time: 1530s, alertname: BackgroundLoopStalled, exp_alerts: []}
     promql_expr_test:
       - expr: sum by (deployment, instance, loop) (ALERTS{alertname="BackgroundLoopStalled", alertstate="firing"})
         eval_time: 1575s

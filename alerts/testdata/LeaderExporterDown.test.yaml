@@ -18,7 +18,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod}
             exp_annotations:
               summary: No exporter reports on deployment prod.
-              description: For at least 1m5s, Prometheus has not scraped an exporter that watches deployment prod. A replica leads, but nothing verifies it.
+              description: For at least 1m5s, Prometheus has not scraped an exporter that watches deployment prod. Nothing verifies who leads.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterDown.md
   - name: replicas without an exporter
     interval: 5s
@@ -34,7 +34,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod}
             exp_annotations:
               summary: No exporter reports on deployment prod.
-              description: For at least 1m5s, Prometheus has not scraped an exporter that watches deployment prod. A replica leads, but nothing verifies it.
+              description: For at least 1m5s, Prometheus has not scraped an exporter that watches deployment prod. Nothing verifies who leads.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterDown.md
   - name: the exporter and the replicas disappear together, which is another alert
     interval: 5s
@@ -117,3 +117,23 @@ tests:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '0x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: LeaderExporterDown, exp_alerts: []}
+  - name: no replica was ever scraped
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_up{deployment="prod", target="main"}', values: '1 stale'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="LeaderExporterDown", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]
+  - name: planned downtime, which ends after two minutes
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_up{deployment="prod", target="main"}', values: '1 stale'}
+      - {series: 'background_leader_planned_downtime{deployment="prod"}', values: '1x8 0x41'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="LeaderExporterDown", alertstate="firing"}[1h])
+        eval_time: 225s
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="LeaderExporterDown", alertstate="firing"})
+        eval_time: 270s
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

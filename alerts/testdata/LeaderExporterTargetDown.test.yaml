@@ -15,7 +15,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, target: main}
             exp_annotations:
               summary: The exporter cannot ask the database of deployment prod who leads.
-              description: 'For at least 1m5s, leader_lock_up has been 0 for target main, deployment prod. A replica leads, but nothing verifies it. The exporter cannot ask the database (reason: auth).'
+              description: 'For at least 1m5s, leader_lock_up has been 0 for target main, deployment prod. Nothing verifies who leads. The exporter cannot ask the database (reason: auth).'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
   - name: the server responds
     interval: 5s
@@ -146,10 +146,30 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, target: main}
             exp_annotations:
               summary: The exporter cannot ask the database of deployment prod who leads.
-              description: 'For at least 1m5s, leader_lock_up has been 0 for target main, deployment prod. A replica leads, but nothing verifies it. The exporter cannot ask the database (reason: auth).'
+              description: 'For at least 1m5s, leader_lock_up has been 0 for target main, deployment prod. Nothing verifies who leads. The exporter cannot ask the database (reason: auth).'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
           - exp_labels: {severity: warning, deployment: prod, target: other}
             exp_annotations:
               summary: The exporter cannot ask the database of deployment prod who leads.
-              description: 'For at least 1m5s, leader_lock_up has been 0 for target other, deployment prod. A replica leads, but nothing verifies it. The exporter cannot ask the database (reason: connect).'
+              description: 'For at least 1m5s, leader_lock_up has been 0 for target other, deployment prod. Nothing verifies who leads. The exporter cannot ask the database (reason: connect).'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
+  - name: no replica was ever scraped
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_up{deployment="prod", target="main"}', values: '0x50'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="LeaderExporterTargetDown", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]
+  - name: planned downtime, which ends after two minutes
+    interval: 15s
+    input_series:
+      - {series: 'leader_lock_up{deployment="prod", target="main"}', values: '0x50'}
+      - {series: 'background_leader_planned_downtime{deployment="prod"}', values: '1x8 0x41'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="LeaderExporterTargetDown", alertstate="firing"}[1h])
+        eval_time: 225s
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="LeaderExporterTargetDown", alertstate="firing"})
+        eval_time: 270s
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

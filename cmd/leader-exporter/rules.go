@@ -21,6 +21,10 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 		"How long a scrape may take. Default: 10s, or --scrape-interval if that is shorter.")
 	flags.Var((*duration)(&r.EvaluationInterval), "evaluation-interval",
 		"How often Prometheus evaluates rules. Default: 15s.")
+	flags.Var((*duration)(&r.GroupWait), "group-wait",
+		"The group_wait of Alertmanager. Warnings about gaps and overlaps last ten times as long. Default: 30s.")
+	flags.Var((*duration)(&r.EpisodeThreshold), "episode-threshold",
+		"Warn only of gaps and overlaps that last longer than this. Default: 1.1 check intervals.")
 	flags.StringSliceVar(&r.GroupBy, "group-by", nil,
 		"The `label` that identifies a deployment. You can repeat the flag. Default: deployment.")
 	flags.StringVar(&r.Selector, "selector", "",
@@ -61,6 +65,7 @@ func flagNames() *strings.Replacer {
 	return strings.NewReplacer("alerts: ", "rules: ",
 		"CheckInterval: ", "--check-interval: ", "ScrapeInterval: ", "--scrape-interval: ",
 		"ScrapeTimeout: ", "--scrape-timeout: ", "EvaluationInterval: ", "--evaluation-interval: ",
+		"GroupWait: ", "--group-wait: ", "EpisodeThreshold: ", "--episode-threshold: ",
 		"GroupBy: ", "--group-by: ", "Selector: ", "--selector: ", "RunbookBaseURL: ", "--runbook-base-url: ",
 		"DataSourceUID: ", "--datasource-uid: ", "Format: ", "--format: ", "Format ", "--format ")
 }
