@@ -48,7 +48,7 @@ func fleetPanel() *dashboard.PanelBuilder {
 		},
 		column{title: "Leaders", query: claims(), states: leaders(), width: 170},
 		column{title: "Lock", query: lockHeld(), states: lockState(), width: 70},
-		column{query: holder()}, // for the label holder
+		column{title: "Holder", hidden: true, query: holder()}, // for the label holder
 		column{
 			title: "Leader since", query: "1000 * " + maxByElection(lockSelector("leader_lock_term_start_timestamp_seconds")),
 			unit: units.DateTimeFromNow, missing: noLeader, width: 130,

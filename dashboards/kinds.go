@@ -118,11 +118,12 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 		}
 	}
 	for i, c := range columns {
-		if c.title == "" {
+		names[valueField(i)] = c.title
+		if c.hidden {
 			hidden[valueField(i)] = true
 			continue
 		}
-		order[valueField(i)], names[valueField(i)] = len(order), c.title
+		order[valueField(i)] = len(order)
 		b.OverrideByName(c.title, c.override())
 	}
 	return b.WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}}).

@@ -128,9 +128,19 @@ func (b board) charts() []panel {
 	return charts
 }
 
+// nameOf returns the title of the query's column. Outside a table, it returns the query's letter.
+func (p panel) nameOf(t target) string {
+	for _, transformation := range p.Transformations {
+		if title, ok := transformation.Options.RenameByName["Value #"+t.RefID]; ok {
+			return title
+		}
+	}
+	return t.RefID
+}
+
 // dashboardQuery is a query of a panel or annotation.
 type dashboardQuery struct {
-	where   string // file, panel or annotation, query
+	where   string // file, panel or annotation, and column title or letter
 	expr    string
 	instant bool
 }
@@ -142,7 +152,7 @@ func allQueries(tb testing.TB) []dashboardQuery {
 	for _, b := range boards(tb) {
 		for _, p := range b.charts() {
 			for _, t := range p.Targets {
-				all = append(all, dashboardQuery{b.file + ": " + p.Title + ": " + t.RefID, t.Expr, t.Instant})
+				all = append(all, dashboardQuery{b.file + ": " + p.Title + ": " + p.nameOf(t), t.Expr, t.Instant})
 			}
 		}
 		for _, a := range b.Annotations.List {

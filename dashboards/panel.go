@@ -70,7 +70,8 @@ func (m colorMode) Build() (dashboard.FieldColor, error) {
 
 // column is one query of a table.
 type column struct {
-	title  string // if empty, the column is hidden
+	title  string
+	hidden bool // the table needs the query, but does not show its value
 	query  string
 	unit   string
 	states []state

@@ -168,7 +168,7 @@ func TestPanelsInUnusualStates(t *testing.T) {
 			[]sample{{`{deployment="demo"}`, 1}, {`{deployment="demo",election="billing"}`, -2}},
 		},
 		{
-			"two elections in a table", "fleet.json: Who leads: A",
+			"two elections in a table", "fleet.json: Who leads: Leaders",
 			[]series{claim("a", "1x4"), claimIn("billing", "a", "0x4"), claimIn("billing", "b", "1x4")},
 			[]sample{{`{deployment="demo",election="default"}`, 1}, {`{deployment="demo",election="billing"}`, 1}},
 		},
@@ -300,14 +300,14 @@ func TestPanelsInUnusualStates(t *testing.T) {
 		},
 
 		{
-			"no expected application names", "deployment.json: Session that holds the lock: D",
+			"no expected application names", "deployment.json: Session that holds the lock: Foreign",
 			[]series{lockSeries("leader_lock_holder_visible", "1x4")},
 			[]sample{
 				{`{deployment="demo",election="default",target="t",datname="d",lock="background-leader"}`, -1},
 			},
 		},
 		{
-			"a foreign holder", "deployment.json: Session that holds the lock: D",
+			"a foreign holder", "deployment.json: Session that holds the lock: Foreign",
 			[]series{lockSeries("leader_lock_holder_visible", "1x4"), lockSeries("leader_lock_foreign_holder", "1x4")},
 			[]sample{
 				{`{deployment="demo",election="default",target="t",datname="d",lock="background-leader"}`, 1},

@@ -101,7 +101,7 @@ func (p panel) columns(tb testing.TB) map[string]field {
 	all := map[string]field{}
 	for _, transformation := range p.Transformations {
 		for name, title := range transformation.Options.RenameByName {
-			if len(name) > 7 && name[:7] == "Value #" {
+			if len(name) > 7 && name[:7] == "Value #" && !transformation.Options.ExcludeByName[name] {
 				all[title] = p.column(tb, title)
 			}
 		}

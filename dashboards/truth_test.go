@@ -171,16 +171,16 @@ func (d *demo) requireHolder(t *testing.T, term web.Term, moment time.Time) {
 	d.requireValue(t, "deployment.json: Who holds the lock: A", moment, 1, "application_name", name)
 	d.requireValue(t, "deployment.json: Leaders and lock holders: A", moment, 1)
 	d.requireValue(t, "deployment.json: Leaders and lock holders: B", moment, 1)
-	d.requireValue(t, "deployment.json: Current term: A", moment, start, "application_name", name, "datname",
+	d.requireValue(t, "deployment.json: Current term: Since", moment, start, "application_name", name, "datname",
 		term.Datname)
-	d.requireValue(t, "deployment.json: Session that holds the lock: A", moment, float64(term.PID), "usename",
+	d.requireValue(t, "deployment.json: Session that holds the lock: PID", moment, float64(term.PID), "usename",
 		*term.Usename)
 	d.requireValue(t, "deployment.json: New leader", moment, start, "application_name", name)
 	d.requireValue(t, "fleet.json: Deployments: B", moment, 1)
-	d.requireValue(t, "fleet.json: Who leads: A", moment, 1, "deployment", "demo")
-	d.requireValue(t, "fleet.json: Who leads: B", moment, 1)
-	d.requireValue(t, "fleet.json: Who leads: C", moment, 1, "application_name", name)
-	d.requireValue(t, "fleet.json: Who leads: D", moment, start)
+	d.requireValue(t, "fleet.json: Who leads: Leaders", moment, 1, "deployment", "demo")
+	d.requireValue(t, "fleet.json: Who leads: Lock", moment, 1)
+	d.requireValue(t, "fleet.json: Who leads: Holder", moment, 1, "application_name", name)
+	d.requireValue(t, "fleet.json: Who leads: Leader since", moment, start)
 }
 
 // requireFreeLock checks the panels at times when the lock was free for long enough to be scraped.
@@ -195,7 +195,7 @@ func (d *demo) requireFreeLock(t *testing.T, terms []web.Term) {
 		t.Logf("the lock was free from %v to %v", end, term.Start)
 		d.requireValue(t, "deployment.json: Who holds the lock: A", moment, 0, "holder", "nobody")
 		d.requireValue(t, "deployment.json: Leaders now: A", moment, 0)
-		d.requireValue(t, "fleet.json: Who leads: B", moment, 0)
+		d.requireValue(t, "fleet.json: Who leads: Lock", moment, 0)
 	}
 }
 
@@ -214,7 +214,7 @@ func (d *demo) requireCounts(t *testing.T, terms []web.Term, from, to time.Time)
 		"deployment.json: In this time range: A": {begun, 0},
 		"deployment.json: In this time range: B": {free, 0.1*free + begun*0.5}, // the exporter polls every 200 ms
 		"deployment.json: In this time range: C": {0, 0},
-		"fleet.json: Who leads: F":               {begun, 0},
+		"fleet.json: Who leads: New terms":       {begun, 0},
 	} {
 		i := slices.IndexFunc(allQueries(t), func(q dashboardQuery) bool { return q.where == where })
 		got := d.prometheus.at(t, interpolate(allQueries(t)[i].expr, values), to)
