@@ -1,7 +1,7 @@
 // Package dashboards generates two Grafana dashboards: an overview of all deployments, and the details of one
 // deployment.
 //
-// The queries are in queries.go and work_queries.go, the panels in panels.go and *_panels.go, and their arrangement in
+// The queries are in queries.go and *_queries.go, the panels in panels.go and *_panels.go, and their arrangement in
 // layout.go. "make golden" writes the result of [Files] to the JSON files in this folder.
 //
 // # Labels

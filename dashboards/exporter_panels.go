@@ -10,7 +10,7 @@ import (
 func upPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Exporter", unit: units.NoUnit, states: upState(),
-		queries: []query{rangeQuery("{{target}}", maxByTarget(selector("leader_lock_up")))},
+		queries: []query{rangeQuery("{{target}}", maxByTarget(lowestInStep(selector("leader_lock_up"))))},
 		description: "Whether the exporter can reach the database server. While it cannot, the lock holder is unknown. " +
 			"A gap means that Prometheus does not scrape the exporter.",
 	}.timeline()

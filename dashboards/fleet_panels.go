@@ -14,8 +14,9 @@ func deploymentsPanel() *dashboard.PanelBuilder {
 			instantQuery("deployments", allDeployments()),
 			instantQuery("with one leader", healthyDeployments()),
 		},
-		description: "Number of deployments, and of those in which exactly one replica claims to lead each election. Both " +
-			"numbers are equal in normal operation. A deployment counts if Prometheus scrapes its replicas or its exporter.",
+		description: "Number of deployments, and of those in which each election has exactly one leader. Both " +
+			"numbers are equal in normal operation. A deployment counts if Prometheus has scraped its replicas or its " +
+			"exporter within the last 6 hours.",
 	}.stat()
 }
 
@@ -23,9 +24,10 @@ func unhealthyPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Deployments without exactly one leader", unit: units.Short, states: countOf(red),
 		queries: []query{
-			instantQuery("no leader", deployments("== 0")),
+			instantQuery("no leader", deployments("<= 0 != -2")),
 			instantQuery("several leaders", deployments("> 1")),
 			instantQuery("no replica is scraped", unscrapedDeployments()),
+			instantQuery("leader without the lock", deployments("== -2")),
 		},
 		description: "All numbers are 0 in normal operation. During a handover, a deployment has no leader for a few check " +
 			"intervals.",
@@ -38,7 +40,7 @@ func fleetPanel() *dashboard.PanelBuilder {
 		title: "Who leads",
 		description: "One row per election of a deployment. New terms and the time without a lock holder are totals for " +
 			"the selected time range. \"Unknown\" means that Prometheus does not scrape the replicas or the exporter, or that " +
-			"the exporter cannot reach its server. Click a name to open the deployment's dashboard.",
+			"the exporter cannot reach its server. Faults come first. Click a name to open the deployment's dashboard.",
 	}.table(
 		[]label{
 			{"deployment", "Deployment", 0},
@@ -46,9 +48,9 @@ func fleetPanel() *dashboard.PanelBuilder {
 			{"election", "Election", 90},
 			{"application_name", "", 0},
 		},
-		column{title: "Leaders", query: claims(), states: leaders(), width: 170},
+		column{title: "Leaders", query: leaderState(), states: leaders(), width: 170},
 		column{title: "Lock", query: lockHeld(), states: lockState(), width: 70},
-		column{title: "Holder", hidden: true, query: holder()}, // for the label holder
+		column{title: "Holder", hidden: true, query: currentHolder()}, // for the label holder
 		column{
 			title: "Leader since", query: "1000 * " + maxByElection(lockSelector("leader_lock_term_start_timestamp_seconds")),
 			unit: units.DateTimeFromNow, missing: noLeader, width: 130,
@@ -63,5 +65,6 @@ func fleetPanel() *dashboard.PanelBuilder {
 		},
 		column{title: "Exporter", query: serverUp(), states: upState(), width: 85},
 		column{title: "Firing alerts", query: numberOfFiringAlerts(), states: problems(), width: 110},
+		column{title: "Order", hidden: true, sorts: true, query: rowOrder()},
 	).OverrideByName("Deployment", linkToDeployment())
 }

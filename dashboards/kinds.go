@@ -105,7 +105,8 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 		})
 	}
 	b := p.newBuilder("table").Options(table.NewOptions()).Decimals(0).
-		ColorScheme(colorMode(dashboard.FieldColorModeIdThresholds))
+		ColorScheme(colorMode(dashboard.FieldColorModeIdThresholds)).
+		WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}})
 	order, names, hidden := map[string]int{}, map[string]string{}, map[string]bool{"Time": true}
 	for _, l := range labels {
 		if l.title == "" {
@@ -119,6 +120,11 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 	}
 	for i, c := range columns {
 		names[valueField(i)] = c.title
+		if c.sorts {
+			b.WithTransformation(dashboard.DataTransformerConfig{Id: "sortBy", Options: map[string]any{
+				"sort": []map[string]any{{"field": valueField(i)}},
+			}})
+		}
 		if c.hidden {
 			hidden[valueField(i)] = true
 			continue
@@ -126,10 +132,9 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 		order[valueField(i)] = len(order)
 		b.OverrideByName(c.title, c.override())
 	}
-	return b.WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}}).
-		WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
-			"excludeByName": hidden, "indexByName": order, "renameByName": names,
-		}})
+	return b.WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
+		"excludeByName": hidden, "indexByName": order, "renameByName": names,
+	}})
 }
 
 // nameDefaultElection gives the default election a name, because its series have no label election. Without one, its

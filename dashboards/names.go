@@ -31,20 +31,42 @@ const (
 	severalSessions = "several sessions"
 )
 
-// holder returns one series per election, with the name of the session that holds the lock in the label holder. The
-// holder is "unknown" while the exporter does not answer, so that the panel has no gap.
-func holder() string {
-	return fmt.Sprintf(`label_replace(%s > 1, "holder", %q, "", "")
-or on (deployment, election)
-%s
-or on (deployment, election)
-label_replace(%s == 0, "holder", %q, "", "")
-or on (deployment, election)
-label_replace(%s, "holder", %q, "", "")`,
-		maxByElection(lockSelector("leader_lock_holders")), severalSessions,
-		named(fmt.Sprintf("max by (deployment, election, application_name) (%s)", lockSelector("leader_lock_holder_info"))),
-		lockHeld(), nobody,
-		maxByElection(fmt.Sprintf("last_over_time(%s[$__range])", lockSelector("leader_lock_terms_total"))), unknown)
+// currentHolder returns one series per election, with the name of the session that holds the lock in the label holder.
+func currentHolder() string {
+	return firstOf(
+		called(severalSessions, maxByElection(lockSelector("leader_lock_holders"))+" > 1"),
+		holderName(),
+		called(nobody, lockHeld()+" == 0"),
+		unknownHolder(),
+	)
+}
+
+// holderInStep is like currentHolder, but a fault since the previous point of the timeline replaces the name.
+func holderInStep() string {
+	return firstOf(
+		called(severalSessions, maxByElection(highestInStep(lockSelector("leader_lock_holders")))+" > 1"),
+		called(nobody, maxByElection(lowestInStep(lockSelector("leader_lock_held")))+" == 0"),
+		holderName(),
+		unknownHolder(),
+	)
+}
+
+// firstOf returns for each election the first expression that has a result.
+func firstOf(exprs ...string) string { return strings.Join(exprs, "\nor on (deployment, election)\n") }
+
+func called(holder, expr string) string {
+	return fmt.Sprintf(`label_replace(%s, "holder", %q, "", "")`, expr, holder)
+}
+
+func holderName() string {
+	return named(fmt.Sprintf("max by (deployment, election, application_name) (%s)",
+		lockSelector("leader_lock_holder_info")))
+}
+
+// unknownHolder fills the time in which the exporter does not answer.
+func unknownHolder() string {
+	return called(unknown,
+		maxByElection(fmt.Sprintf("last_over_time(%s[$__range])", lockSelector("leader_lock_terms_total"))))
 }
 
 // holderColors returns one series for each value of the label holder in the time range, with its color in the label

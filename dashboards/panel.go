@@ -72,6 +72,7 @@ func (m colorMode) Build() (dashboard.FieldColor, error) {
 type column struct {
 	title  string
 	hidden bool // the table needs the query, but does not show its value
+	sorts  bool // rows with lower values come first
 	query  string
 	unit   string
 	states []state

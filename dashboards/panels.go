@@ -94,10 +94,10 @@ func replicasPanel() *dashboard.PanelBuilder {
 func lockPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Who holds the lock", unit: "string",
-		queries: []query{rangeQuery("{{holder}}", holder()), instantQuery("{{holder}}", holderColors())},
+		queries: []query{rangeQuery("{{holder}}", holderInStep()), instantQuery("{{holder}}", holderColors())},
 		description: "Which session holds the lock according to pg_locks, with one row per election and one colour per " +
 			"session. Compare it with the panel above. It is red if nobody or several sessions hold the lock, and grey if the " +
-			"exporter does not know.",
+			"exporter does not know. A short fault colours a whole step of the time axis.",
 	}.names("holder")
 }
 
@@ -105,10 +105,11 @@ func claimsAndHoldersPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Leaders and lock holders", unit: units.Short, softMax: new(1.0),
 		queries: []query{
-			rangeQuery("replicas that claim to lead {{election}}", claims()),
-			rangeQuery("sessions that hold the lock {{election}}", maxByElection(lockSelector("leader_lock_holders"))),
+			rangeQuery("replicas that claim to lead {{election}}", worstInStep(claims())),
+			rangeQuery("sessions that hold the lock {{election}}",
+				worstInStep(maxByElection(lockSelector("leader_lock_holders")))),
 			rangeQuery("replicas that wait for earlier transactions {{election}}",
-				maxByElection(selector("plexsphere_background_leader_waiting"))),
+				maxByElection(highestInStep(selector("plexsphere_background_leader_waiting")))),
 			rangeQuery("refused transactions {{election}}",
 				fmt.Sprintf("sum by (deployment, election) (increase(%s[$__rate_interval]))",
 					selector("plexsphere_background_leader_refused_transactions_total"))),
@@ -118,7 +119,7 @@ func claimsAndHoldersPanel() *dashboard.PanelBuilder {
 		},
 		description: "The first two lines are 1 in normal operation, except during a handover. The others are 0. " +
 			"A new leader waits until the guarded transactions of the old one have ended. PostgreSQL refuses those that " +
-			"come too late.",
+			"come too late. Each point shows the worst value since the previous one.",
 	}.lines()
 }
 

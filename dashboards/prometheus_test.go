@@ -97,5 +97,6 @@ func variablesFor(deployment string, from, to time.Time, scrape time.Duration) m
 	values["${deployment:regex}"] = deployment
 	values["$__range"] = fmt.Sprintf("%.0fs", math.Round(to.Sub(from).Seconds()))
 	values["$__rate_interval"] = fmt.Sprintf("%.0fs", (4 * scrape).Seconds())
+	values["$__interval"] = fmt.Sprintf("%.0fs", scrape.Seconds())
 	return values
 }

@@ -43,6 +43,26 @@ func selectorWith(metric, matcher string) string {
 // lockSelector selects a metric of the selected lock.
 func lockSelector(metric string) string { return selectorWith(metric, ofLock) }
 
+// lowestInStep is the lowest value since the previous point of a graph. Grafana widens the step with the time range, so
+// a plain selector would miss a fault between two points. The selector after "or" covers a step without a sample.
+func lowestInStep(series string) string {
+	return fmt.Sprintf("(min_over_time(%[1]s[$__interval]) or %[1]s)", series)
+}
+
+// highestInStep is the counterpart of lowestInStep.
+func highestInStep(series string) string {
+	return fmt.Sprintf("(max_over_time(%[1]s[$__interval]) or %[1]s)", series)
+}
+
+// worstInStep is for a number that should be 1. It prefers 0, and then the highest value since the previous point.
+func worstInStep(expr string) string {
+	return fmt.Sprintf(`min_over_time((%[1]s)[$__interval:]) == 0
+or
+max_over_time((%[1]s)[$__interval:]) > 1
+or
+%[1]s`, expr)
+}
+
 // claimsByReplica is 1 for each replica that claims to lead, else 0. A replica counts once even if it is scraped twice.
 func claimsByReplica() string {
 	return fmt.Sprintf("max by (deployment, election, instance) (%s)", selector("plexsphere_background_leader"))
@@ -145,11 +165,12 @@ func numberOfFiringAlerts() string {
 		isScraped())
 }
 
-// alertsByName returns the firing alerts. If there is none, it returns a series with the name "none" and the value 0.
+// alertsByName returns the alerts that fired in a step. Without any, it returns a series "none" with the value 0.
 func alertsByName() string {
 	return fmt.Sprintf(`max by (deployment, alertname) (%[1]s)
 or
-label_replace(0 * %[2]s unless on (deployment) %[1]s, "alertname", "none", "", "")`, firingAlerts(), isScraped())
+label_replace(0 * %[2]s unless on (deployment) %[1]s, "alertname", "none", "", "")`,
+		highestInStep(firingAlerts()), isScraped())
 }
 
 // maxByTarget aggregates by the watched server.
@@ -172,23 +193,4 @@ func pollQuantile(quantile string) string {
 func pollFailures() string {
 	return fmt.Sprintf("60 * max by (deployment, target, reason) (rate(%s[$__rate_interval]))",
 		selector("leader_exporter_poll_failures_total"))
-}
-
-// deployments is the number of deployments in which the number of leaders of an election meets the condition. It is 0
-// instead of absent if there is none.
-func deployments(condition string) string {
-	return fmt.Sprintf("count(count by (deployment) (%[1]s %[2]s)) or 0 * count(%[1]s)", claims(), condition)
-}
-
-// healthyDeployments is the number of deployments in which each election has one leader.
-func healthyDeployments() string {
-	return fmt.Sprintf("count(max by (deployment) (%[1]s != bool 1) == 0) or 0 * count(%[1]s)", claims())
-}
-
-// allDeployments is the number of deployments of which replicas or an exporter are scraped.
-func allDeployments() string { return fmt.Sprintf("count(%s)", isScraped()) }
-
-// unscrapedDeployments is the number of deployments that an exporter watches but whose replicas are not scraped.
-func unscrapedDeployments() string {
-	return fmt.Sprintf("count(%[1]s unless on (deployment) %[2]s) or 0 * count(%[1]s)", serverUp(), claims())
 }

@@ -66,15 +66,15 @@ func TestQueriesUseTheSelectedDataSource(t *testing.T) {
 // Queries contain no fixed time range, which would fit only some dashboard ranges and scrape intervals.
 func TestQueriesHaveNoFixedRange(t *testing.T) {
 	window := regexp.MustCompile(`\[([^\]]*)\]`)
-	lastSeen := regexp.MustCompile(`last_over_time\([^\[]*\[\$__range\]`) // fits any query
+	lastSeen := regexp.MustCompile(`last_over_time\([^\[]*\[(?:\$__range|6h)\]`) // fits any query
 	for _, q := range allQueries(t) {
 		for _, match := range window.FindAllStringSubmatch(lastSeen.ReplaceAllString(q.expr, ""), -1) {
-			want := "$__rate_interval"
+			want := []string{"$__rate_interval", "$__interval", "$__interval:"}
 			if q.instant {
-				want = "$__range"
+				want = []string{"$__range", "$__range:$__interval"}
 			}
 			objective := match[1] == "30d" && strings.Contains(q.expr, "background_leader:exactly_one:bool{")
-			if match[1] != want && match[1] != want+":$__interval" && !objective {
+			if !slices.Contains(want, match[1]) && !objective {
 				t.Errorf("%s looks back over %s, not %s", q.where, match[0], want)
 			}
 		}
@@ -92,7 +92,7 @@ func TestVariablesAreMatchedAsRegularExpressions(t *testing.T) {
 				escaped = names[1] == names[2]
 			}
 			allowed := strings.HasSuffix(use, "[$__rate_interval") || strings.HasSuffix(use, "[$__range") ||
-				strings.HasSuffix(use, "[$__range:$__interval") || strings.HasSuffix(use, `", "$1`) || // of label_replace
+				strings.HasSuffix(use, "$__interval") || strings.HasSuffix(use, `", "$1`) || // of label_replace
 				strings.HasSuffix(use, "vector(4 * ${check_interval}")
 			if !allowed && !escaped {
 				t.Errorf("%s uses a variable in %q", where, use)

@@ -1,0 +1,89 @@
+package dashboards_test
+
+import "testing"
+
+// Queries of the fleet dashboard.
+const (
+	allDeployments = "fleet.json: Deployments: A"
+	withOneLeader  = "fleet.json: Deployments: B"
+	withoutLeader  = "fleet.json: Deployments without exactly one leader: A"
+	notScraped     = "fleet.json: Deployments without exactly one leader: C"
+	withoutLock    = "fleet.json: Deployments without exactly one leader: D"
+	fleetColumn    = "fleet.json: Who leads: "
+)
+
+func held(values string) series { return lockSeries("leader_lock_held", values) }
+
+func TestFleetCountsFaultsAndListsThemFirst(t *testing.T) {
+	t.Parallel()
+	gone := []series{claim("a", "1x44 stale"), held("1x44 stale"), {exporterUp, "1x44 stale"}}
+	runScenarios(t, scenario{
+		name: "one leader", input: []series{claim("a", "1x60"), held("1x60")},
+		want: map[string][]sample{
+			withOneLeader: total(1), withoutLeader: total(0), notScraped: total(0), withoutLock: total(0),
+			fleetColumn + "Order": inRow(2),
+		},
+	}, scenario{
+		name: "a leader without the lock", input: []series{claim("a", "1x60"), held("0x60")},
+		want: map[string][]sample{
+			withOneLeader: total(0), withoutLeader: total(0), withoutLock: total(1),
+			fleetColumn + "Leaders": inRow(-2), fleetColumn + "Order": inRow(0),
+		},
+	}, scenario{
+		name: "two leaders", input: []series{claim("a", "1x60"), claim("b", "1x60")},
+		want: map[string][]sample{fleetColumn + "Order": inRow(0)},
+	}, scenario{
+		name: "only an exporter", input: []series{held("1x60"), lockSeries("leader_lock_terms_total", "1x60")},
+		want: map[string][]sample{fleetColumn + "Order": inRow(1)},
+	}, scenario{
+		name: "gone for 15 minutes", input: gone, timeRange: "5m",
+		want: map[string][]sample{allDeployments: total(1), notScraped: total(1), fleetColumn + "Order": inRow(0)},
+	}, scenario{
+		name: "gone for 7 hours", input: gone, at: "8h",
+		want: map[string][]sample{allDeployments: nil, fleetColumn + "Order": nil},
+	}, scenario{
+		name: "a renamed election", input: []series{claim("a", "1x60"), claimIn("old", "a", "1x44 stale")},
+		want: map[string][]sample{notScraped: total(0), fleetColumn + "Order": inRow(2)},
+	})
+}
+
+// The outage lasts from minute 51 to 54, so no step falls into it.
+func TestTimelinesShowAnOutageBetweenTwoSteps(t *testing.T) {
+	t.Parallel()
+	const outage = "1x50 0x3 1x20"
+	input := []series{
+		claim("a", outage), claim("b", "0x75"), held(outage), lockSeries("leader_lock_holders", outage),
+		holderIs("a", "1x50 stale _x3 1x20"),
+		{exporterUp, outage},
+		{`ALERTS{deployment="demo",alertname="BackgroundLeaderMissing",alertstate="firing"}`, "_x52 1 1 1 stale"},
+	}
+	broken := map[string][]sample{
+		"deployment.json: Who holds the lock: A":       inRow(0, `holder="nobody"`),
+		"deployment.json: Leaders and lock holders: A": ofDemo(0),
+		"deployment.json: Leaders and lock holders: B": ofDemo(0),
+		"deployment.json: Alerts: A":                   ofDemo(1, `alertname="BackgroundLeaderMissing"`),
+		"deployment.json: Exporter: A":                 ofDemo(0, `target="t"`),
+		fleetColumn + "Holder":                         inRow(1, `holder="a",application_name="a"`), // shows the present
+	}
+	healthy := map[string][]sample{
+		"deployment.json: Who holds the lock: A":       inRow(1, `holder="a",application_name="a"`),
+		"deployment.json: Leaders and lock holders: A": ofDemo(1),
+		"deployment.json: Leaders and lock holders: B": ofDemo(1),
+		"deployment.json: Alerts: A":                   ofDemo(0, `alertname="none"`),
+		"deployment.json: Exporter: A":                 ofDemo(1, `target="t"`),
+	}
+	runScenarios(t,
+		scenario{name: "7 days", input: input, timeRange: "7d", step: "5m", at: "55m", want: broken},
+		scenario{name: "14 days", input: input, timeRange: "14d", step: "10m", want: broken},
+		scenario{name: "the next step", input: input, timeRange: "14d", step: "10m", at: "70m", want: healthy},
+		scenario{name: "a step without a scrape", input: input, step: "15s", at: "70m30s", want: healthy},
+		scenario{
+			name: "a handover", input: []series{claim("a", "1x54 0x5"), claim("b", "0x54 1x5")}, step: "10m",
+			want: map[string][]sample{"deployment.json: Leaders and lock holders: A": ofDemo(1)},
+		},
+		scenario{
+			name: "two leaders", input: []series{claim("a", "1x56 0x3"), claim("b", "0x52 1x7")}, step: "10m",
+			want: map[string][]sample{"deployment.json: Leaders and lock holders: A": ofDemo(2)},
+		},
+	)
+}
