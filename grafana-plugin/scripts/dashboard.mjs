@@ -24,6 +24,8 @@ const currentColumns = columns({
   heartbeat_age_seconds: 120,
   waiters: 75,
   error: 0,
+  leads: 80,
+  doubt: 100,
 });
 const termColumns = columns({
   start: 170,
@@ -48,20 +50,27 @@ const panels = {
   current: {
     type: 'table',
     title: 'Who leads',
-    description: 'The current holder of each lock. Changes appear without a refresh.',
+    description: 'The current holder of each lock, and whether it leads. Changes appear without a refresh.',
     targets: [query('current', { live: true })],
     fieldConfig: {
       defaults: { unit: 'none', ...table },
-      overrides: [override('verdict', 'custom.cellOptions', { type: 'color-text' }), ...currentColumns.overrides],
+      overrides: [
+        ...['verdict', 'leads'].map((name) => override(name, 'custom.cellOptions', { type: 'color-text' })),
+        ...currentColumns.overrides,
+      ],
     },
-    transformations: currentColumns.transformations,
+    transformations: [
+      ...currentColumns.transformations,
+      { id: 'organize', options: { indexByName: { target: 0, datname: 1, lock: 2, leads: 3, verdict: 4, doubt: 5 } } },
+    ],
     options: { showHeader: true },
   },
   timeline: {
     type: 'state-timeline',
     title: 'Leaders over time',
     description:
-      'Each term, from the first poll that showed it to the first poll after it. Time without polls is unknown.',
+      'Each term, from the first poll that showed it to the first poll after it. Time without polls is unknown. ' +
+      'Past terms show who held the lock, even if that session did not lead.',
     targets: [query('timeline')],
     fieldConfig: {
       defaults: { unit: 'none', color: { mode: 'palette-classic' }, custom: { fillOpacity: 80, lineWidth: 0 } },
@@ -73,6 +82,30 @@ const panels = {
       rowHeight: 0.8,
       legend: { displayMode: 'list', placement: 'bottom', showLegend: true },
     },
+  },
+  leaders: {
+    type: 'stat',
+    title: 'Leaders now',
+    description: '1 if the holder of the lock leads. 0 if the lock is free, or if its holder is psql or silent.',
+    targets: [query('stats', { stat: 'leaders' })],
+    fieldConfig: {
+      defaults: {
+        unit: 'short',
+        displayName: '${__field.labels.target} ${__field.labels.datname} ${__field.labels.lock}',
+        noValue: 'unknown',
+        color: { mode: 'thresholds' },
+        thresholds: {
+          mode: 'absolute',
+          steps: [
+            { color: '#8e8e8e', value: null },
+            { color: 'red', value: 0 },
+            { color: 'green', value: 1 },
+          ],
+        },
+      },
+      overrides: [],
+    },
+    options: { colorMode: 'value', ...stat },
   },
   holders: {
     type: 'stat',
@@ -89,7 +122,7 @@ const panels = {
           mode: 'absolute',
           steps: [
             { color: 'red', value: null },
-            { color: 'green', value: 1 },
+            { color: 'text', value: 1 }, // a holder need not lead
             { color: 'red', value: 2 },
           ],
         },
@@ -184,8 +217,9 @@ export function dashboard() {
     panels: [
       place(panels.current, 1, 0, 0, 24, 7),
       place(panels.timeline, 2, 0, 7, 24, 8),
-      place(panels.holders, 3, 0, 15, 12, 6),
-      place(panels.heartbeat, 4, 12, 15, 12, 6),
+      place(panels.leaders, 7, 0, 15, 8, 6),
+      place(panels.holders, 3, 8, 15, 8, 6),
+      place(panels.heartbeat, 4, 16, 15, 8, 6),
       place(panels.terms, 5, 0, 21, 24, 8),
       place(panels.events, 6, 0, 29, 24, 8),
     ],

@@ -105,11 +105,12 @@ const configFromData = {
     ),
 };
 
+const all = [...Object.values(standardTransformers), configFromData];
+standardTransformersRegistry.setInit(() =>
+  [...new Map(all.map((one) => [one.id, one])).values()].map((one) => ({ id: one.id, name: '', transformation: one }))
+);
+
 it('the lock holders of an election are one row, with a colour for each', async () => {
-  const all = [...Object.values(standardTransformers), configFromData];
-  standardTransformersRegistry.setInit(() =>
-    [...new Map(all.map((one) => [one.id, one])).values()].map((one) => ({ id: one.id, name: '', transformation: one }))
-  );
   const panel = panelsOf('state-timeline').find(({ title }) => title === 'Who holds the lock');
   const series = (election, holder, ...times) => ({
     refId: 'A',
@@ -161,4 +162,42 @@ it('the plugin gives each holder a colour of its own', () => {
   expect(holders.length).toBeGreaterThan(3);
   expect(new Set(holders.map(([, color]) => color)).size).toBe(holders.length);
   expect([shown.get('no leader'), shown.get('unknown')]).toEqual(['red', '#8e8e8e']);
+});
+
+it('the plugin shows only a holder that leads in green', async () => {
+  const [table, , leaders, holders] = dashboard().panels;
+  const { frames } = read('pkg/plugin/testdata/current.golden');
+  const data = await firstValueFrom(transformDataFrame(table.transformations, frames.map(dataFrameFromJSON)));
+  expect(data[0].fields.slice(3, 7).map(({ name }) => name)).toEqual(['leads', 'verdict', 'doubt', 'holder']);
+  expect([true, false, null].map(show(table, data)(0, 3))).toEqual([
+    ['yes', 'green'],
+    ['no', 'red'],
+    ['unknown', '#8e8e8e'],
+  ]);
+  expect(show(table, data)(0, 4)('held')).toEqual(['held', 'text']);
+  expect(show(holders, [number('x')])(0, 0)(1)).toEqual(['1', 'text']);
+  expect([1, 0, null].map(show(leaders, [number('x')])(0, 0))).toEqual([
+    ['1', 'green'],
+    ['0', 'red'],
+    ['unknown', '#8e8e8e'],
+  ]);
+});
+
+it('the fleet lists faults first', async () => {
+  const panel = boards[0].panels.find(({ title }) => title === 'Who leads');
+  const names = panel.transformations.at(-1).options.renameByName;
+  const column = (title, values) => ({
+    length: 3,
+    fields: [
+      { name: 'deployment', type: 'string', config: {}, values: ['healthy', 'split', 'empty'] },
+      { name: Object.keys(names).find((name) => names[name] === title), type: 'number', config: {}, values },
+    ],
+  });
+  const [{ fields }] = await firstValueFrom(
+    transformDataFrame(panel.transformations, [column('Leaders', [1, 2, 0]), column('Order', [2, 0, 0])])
+  );
+  expect(fields.map(({ values }) => values)).toEqual([
+    ['split', 'empty', 'healthy'],
+    [2, 0, 1],
+  ]);
 });

@@ -10,6 +10,12 @@ const (
 	Unknown  = "unknown"  // see Lock.Error
 )
 
+// Doubts that need special handling. See [Lock.Leads].
+const (
+	Unexpected = "unexpected" // the holder leads, but its application_name is not an expected one
+	Silent     = "silent"     // the holder has stopped sending statements
+)
+
 // Locks is the response of /api/v1/locks.
 type Locks struct {
 	Locks   []Lock   `json:"locks"`
@@ -24,12 +30,20 @@ type Lock struct {
 	Lock    string            `json:"lock"`
 	Key     string            `json:"key"`
 	Verdict string            `json:"verdict"`
+	Doubt   string            `json:"doubt"`   // why the holder may not lead
 	Holders *int64            `json:"holders"` // like Waiters, nil if the verdict is Unknown
 	Waiters *int64            `json:"waiters"`
 	Holder  *Holder           `json:"holder"`
 	Error   string            `json:"error"`
 	At      *time.Time        `json:"at"` // end of the last poll, by the exporter's clock
 }
+
+// Leads reports whether the lock has a holder that leads, according to the exporter. Every doubt except [Unexpected]
+// means that nobody leads, including those that a newer exporter adds.
+func (l Lock) Leads() bool { return l.Verdict == Held && (l.Doubt == "" || l.Doubt == Unexpected) }
+
+// HeldWithoutLeader reports whether the lock has a holder that does not lead.
+func (l Lock) HeldWithoutLeader() bool { return l.Verdict == Held && !l.Leads() }
 
 // Holder is the session that holds the lock exclusively. Fields that the exporter cannot see are nil.
 type Holder struct {

@@ -29,7 +29,11 @@ func annotationsFrame(terms []exporter.Term, current exporter.Locks, from, to ti
 		id := lockID{term.Target, term.Datname, term.Lock}
 		next := byLock[id]
 		byLock[id] = &terms[i]
-		if gap, ok := freeAnnotation(term, next, freeUntil(current, term)); ok && gap.from.Before(to) && gap.to.After(from) {
+		gap, ok := freeAnnotation(term, next, freeUntil(current, term))
+		if term.Ongoing {
+			gap, ok = doubtAnnotation(term, current.Locks)
+		}
+		if ok && gap.from.Before(to) && gap.to.After(from) {
 			gap.to = earlier(gap.to, to)
 			all = append(all, gap)
 		}
@@ -59,7 +63,7 @@ func termAnnotation(term exporter.Term) annotation {
 	if term.StartedAfter != nil {
 		a.from = *term.StartedAfter
 	}
-	a.title = fmt.Sprintf("%s leads", holderName(term))
+	a.title = fmt.Sprintf("%s got the lock", holderName(term))
 	a.text = fmt.Sprintf("%s %s %s: backend %d", term.Target, term.Datname, term.Lock, term.PID)
 	if term.ClientAddr != "" {
 		a.text += " from " + term.ClientAddr
@@ -88,6 +92,20 @@ func freeAnnotation(term exporter.Term, next *exporter.Term, until time.Time) (a
 	a.text = fmt.Sprintf("%s %s %s: after %s", term.Target, term.Datname, term.Lock, holderName(term))
 	a.tags = tags("no leader", term)
 	return a, true
+}
+
+// doubtAnnotation marks the part of an ongoing term in which its holder has not led.
+func doubtAnnotation(term exporter.Term, locks []exporter.Lock) (annotation, bool) {
+	id := lockID{term.Target, term.Datname, term.Lock}
+	i := slices.IndexFunc(locks, func(lock exporter.Lock) bool { return idOf(lock) == id })
+	if i < 0 {
+		return annotation{}, false
+	}
+	since, ok := leaderlessSince(term, &locks[i])
+	return annotation{
+		from: since, to: term.LastSeen, name: "doubt " + nameOf(term), title: noLeader, tags: tags(noLeader, term),
+		text: fmt.Sprintf("%s %s %s: %s", term.Target, term.Datname, term.Lock, stateOf(locks[i])),
+	}, ok
 }
 
 // freeUntil returns how long the lock is known to be free after the last term: until the last successful poll of its

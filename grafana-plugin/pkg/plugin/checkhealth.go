@@ -40,10 +40,25 @@ func (d *Datasource) CheckHealth(ctx context.Context, _ *backend.CheckHealthRequ
 		return unhealthy("The exporter works, but all of its targets are down: " + strings.Join(down, ", ") + "."), nil
 	case len(down) > 0:
 		return healthy(fmt.Sprintf("The exporter works. %[2]d of %[1]d targets are down: %[3]s.", all, len(down),
-			strings.Join(down, ", "))), nil
+			strings.Join(down, ", ")) + doubts(answer.Locks)), nil
 	default:
-		return healthy(fmt.Sprintf("The exporter works. Targets: %d, all up. Locks: %d.", all, len(answer.Locks))), nil
+		return healthy(fmt.Sprintf("The exporter works. Targets: %d, all up. Locks: %d.", all, len(answer.Locks)) +
+			doubts(answer.Locks)), nil
 	}
+}
+
+// doubts returns a sentence about holders that do not lead, if there are any. They are no fault of the data source.
+func doubts(locks []exporter.Lock) string {
+	count := 0
+	for _, lock := range locks {
+		if lock.HeldWithoutLeader() {
+			count++
+		}
+	}
+	if count == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" Locks whose holder does not lead: %d.", count)
 }
 
 func unhealthy(message string) *backend.CheckHealthResult {

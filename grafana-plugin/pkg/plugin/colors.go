@@ -12,11 +12,11 @@ func newStateColors() stateColors {
 	return stateColors{noLeader: {Color: "red"}, several: {Color: "red"}, stateUnknown: {Color: grey}}
 }
 
-// add gives a new holder the next color.
+// add gives a new holder the next color. None is green, because the history does not say whether a holder led.
 func (c stateColors) add(state string) {
 	colors := []string{
-		"green", "blue", "purple", "yellow", "orange", "super-light-green", "super-light-blue", "super-light-purple",
-		"super-light-yellow", "super-light-orange", "dark-green", "dark-blue", "dark-purple", "dark-yellow",
+		"blue", "purple", "yellow", "orange", "super-light-blue", "super-light-purple",
+		"super-light-yellow", "super-light-orange", "dark-blue", "dark-purple", "dark-yellow", "dark-orange",
 	}
 	if _, known := c[state]; !known {
 		c[state] = data.ValueMappingResult{Color: colors[(len(c)-len(newStateColors()))%len(colors)], Index: len(c)}

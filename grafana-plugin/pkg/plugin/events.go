@@ -71,8 +71,9 @@ func same(a, b exporter.Lock) bool {
 		}
 		return lock
 	}
-	// Without a new poll, compare only the verdict, because the error contains the age of the last poll.
-	return a.Verdict == b.Verdict && (reflect.DeepEqual(a.At, b.At) || reflect.DeepEqual(normalize(a), normalize(b)))
+	// Without a new poll, compare only verdict and doubt, because the error contains the age of the last poll.
+	return a.Verdict == b.Verdict && a.Doubt == b.Doubt &&
+		(reflect.DeepEqual(a.At, b.At) || reflect.DeepEqual(normalize(a), normalize(b)))
 }
 
 // stateOf returns a description of the lock's state.
@@ -80,6 +81,12 @@ func stateOf(lock exporter.Lock) string {
 	text := lock.Verdict
 	if lock.Holder != nil {
 		text += " by " + describeHolder(currentName(*lock.Holder), lock.Holder.PID)
+	}
+	if lock.HeldWithoutLeader() {
+		text += ", which does not lead"
+	}
+	if lock.Doubt != "" {
+		text += " (" + lock.Doubt + ")"
 	}
 	if lock.Error != "" {
 		text += ": " + lock.Error
@@ -98,12 +105,12 @@ func (s *stream) termChanges(terms []exporter.Term) (rows []eventRow) {
 		}
 		was, known := before[nameOf(term)]
 		text := describeHolder(replicaName(term.ApplicationName), term.PID)
-		row := eventRow{term.Start, "term", term.Target, term.Datname, term.Lock, text + " leads"}
+		row := eventRow{term.Start, "term", term.Target, term.Datname, term.Lock, text + " got the lock"}
 		if !known {
 			rows = append(rows, row)
 		}
 		if term.End != nil && was.End == nil {
-			row.at, row.text = *term.End, text+" no longer leads"
+			row.at, row.text = *term.End, text+" no longer holds the lock"
 			rows = append(rows, row)
 		}
 	}

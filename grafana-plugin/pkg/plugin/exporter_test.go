@@ -105,7 +105,7 @@ func TestQueriesShowHandover(t *testing.T) {
 		titles = append(titles, annotations.Fields[3].At(row).(string))
 	}
 	slices.Sort(titles) // the annotation of a term may start before that of the free lock ends
-	if want := []string{"api-1 leads", "api-2 leads", "no leader"}; !slices.Equal(titles, want) {
+	if want := []string{"api-1 got the lock", "api-2 got the lock", "no leader"}; !slices.Equal(titles, want) {
 		t.Errorf("annotations are %q; want %q", titles, want)
 	}
 	for path, want := range map[string]string{

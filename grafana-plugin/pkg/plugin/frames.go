@@ -38,7 +38,7 @@ func table(name string, fields ...*data.Field) *data.Frame {
 func currentFrame(locks []exporter.Lock) *data.Frame {
 	verdict := column("verdict", locks, func(l exporter.Lock) string { return l.Verdict })
 	verdict.Config = &data.FieldConfig{Mappings: data.ValueMappings{data.ValueMapper{
-		exporter.Held: {Color: "green"}, exporter.Unheld: {Color: "red"}, exporter.Multiple: {Color: "red"},
+		exporter.Held: {Color: "text"}, exporter.Unheld: {Color: "red"}, exporter.Multiple: {Color: "red"},
 		exporter.Unknown: {Color: grey},
 	}}}
 	return table("current",
@@ -69,7 +69,26 @@ func currentFrame(locks []exporter.Lock) *data.Frame {
 		withConfig(column("error", locks, func(l exporter.Lock) string { return l.Error }), "", "",
 			"Why the state is unknown"),
 		column("key", locks, func(l exporter.Lock) string { return l.Key }),
+		leadsColumn(locks),
+		withConfig(column("doubt", locks, func(l exporter.Lock) string { return l.Doubt }), "", "",
+			"Why the holder may not lead"),
 	)
+}
+
+func leadsColumn(locks []exporter.Lock) *data.Field {
+	field := column("leads", locks, func(l exporter.Lock) *bool {
+		if l.Verdict == exporter.Unknown {
+			return nil
+		}
+		return new(l.Leads())
+	})
+	field.Config = &data.FieldConfig{Description: "Whether the lock has a holder that leads", Mappings: data.ValueMappings{
+		data.ValueMapper{"true": {Text: "yes", Color: "green"}, "false": {Text: "no", Color: "red"}},
+		data.SpecialValueMapper{
+			Match: data.SpecialValueNull, Result: data.ValueMappingResult{Text: stateUnknown, Color: grey},
+		},
+	}}
+	return field
 }
 
 // holderColumn returns a field with a value of each lock holder.
@@ -150,7 +169,24 @@ func statsFrame(locks []exporter.Lock, stat string) *data.Frame {
 			frame.Fields = append(frame.Fields, withConfig(age, "", "s", ""))
 		}
 	}
+	if stat == statAll || stat == statLeaders { // last, because panels may refer to the other fields by position
+		for _, lock := range locks {
+			frame.Fields = append(frame.Fields, data.NewField(statLeaders, statLabels(lock), []*float64{leaders(lock)}))
+		}
+	}
 	return frame
+}
+
+// leaders returns the number of leaders, or nil if it is unknown.
+func leaders(lock exporter.Lock) *float64 {
+	switch {
+	case lock.Verdict == exporter.Unknown:
+		return nil
+	case lock.Leads():
+		return new(1.0)
+	default:
+		return new(0.0)
+	}
 }
 
 // statLabels returns the labels of the target and the names of the lock.

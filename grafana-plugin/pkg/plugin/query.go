@@ -21,6 +21,7 @@ const (
 
 // Values of the field stat.
 const (
+	statLeaders      = "leaders"
 	statHolders      = "holders"
 	statWaiters      = "waiters"
 	statHeartbeatAge = "heartbeat_age_seconds"
@@ -51,10 +52,10 @@ func parse(q backend.DataQuery) (query, error) {
 	switch parsed.Stat {
 	case "":
 		parsed.Stat = statHolders
-	case statHolders, statWaiters, statHeartbeatAge, statAll:
+	case statLeaders, statHolders, statWaiters, statHeartbeatAge, statAll:
 	default:
-		return query{}, backend.DownstreamErrorf("stat %q: want %s, %s, %s or %s", parsed.Stat, statHolders, statWaiters,
-			statHeartbeatAge, statAll)
+		return query{}, backend.DownstreamErrorf("stat %q: want %s, %s, %s, %s or %s", parsed.Stat, statLeaders,
+			statHolders, statWaiters, statHeartbeatAge, statAll)
 	}
 	if parsed.Limit < 0 || parsed.Limit > exporter.MaxTerms {
 		return query{}, backend.DownstreamErrorf("limit %d: want 1 to %d", parsed.Limit, exporter.MaxTerms)

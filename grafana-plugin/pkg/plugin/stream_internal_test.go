@@ -53,7 +53,9 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 		held = lock + `"held", "at": "2026-12-01T10:00:01Z", "holder": {"pid": 1, "application_name": "a"}}]`
 		aged = lock + `"held", "at": "2026-12-01T10:00:09Z", "waiters": 2,
 			"holder": {"pid": 1, "application_name": "a", "heartbeat_age_seconds": 8}}]`
-		other = lock + `"held", "at": "2026-12-01T10:00:10Z", "holder": {"pid": 2, "application_name": "b"}}]`
+		other   = lock + `"held", "at": "2026-12-01T10:00:10Z", "holder": {"pid": 2, "application_name": "b"}}]`
+		doubted = lock + `"held", "doubt": "silent", "at": "2026-12-01T10:00:10Z",
+			"holder": {"pid": 2, "application_name": "b"}}]`
 
 		unknown = `[{"target": "eu", "lock": "l", "verdict": "unknown", "error": `
 		silent  = unknown + `"4 s ago", "at": "2026-12-01T10:00:10Z"}]`
@@ -94,6 +96,9 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 					if holder, known := frame.Fields[4].ConcreteAt(0); known {
 						current += " by " + holder.(string)
 					}
+					if doubt, _ := frame.FieldByName("doubt"); doubt != nil && doubt.At(0) != "" {
+						current += ", " + doubt.At(0).(string)
+					}
 				}
 				return nil
 			})
@@ -108,24 +113,31 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 			{"it starts", free, "[" + before + "]", "unheld", []string{"connected the current state follows", "lock unheld"}, 0},
 			{
 				"a leads", held, "[" + first + "," + before + "]", "held by a",
-				[]string{"lock held by a (backend 1)", "term a (backend 1) leads"},
+				[]string{"lock held by a (backend 1)", "term a (backend 1) got the lock"},
 				0,
 			},
 			{"ages and waiters change", aged, "[" + first + "," + before + "]", "held by a", nil, time.Minute},
 			{
 				"a term begins and ends between two polls", aged, "[" + short + "," + first + "]", "held by a",
-				[]string{"term backend 3 leads", "term backend 3 no longer leads"},
+				[]string{"term backend 3 got the lock", "term backend 3 no longer holds the lock"},
 				heartbeat + exporter.PollInterval,
 			},
 			{
 				"b leads", other, "[" + second + "," + short + "," + ended + "]", "held by b",
-				[]string{"lock held by b (backend 2)", "term b (backend 2) leads", "term a (backend 1) no longer leads"},
+				[]string{
+					"lock held by b (backend 2)", "term b (backend 2) got the lock", "term a (backend 1) no longer holds the lock",
+				},
 				0,
 			},
 			{"the target is silent", silent, "[" + second + "]", "unknown", []string{"lock unknown: 4 s ago"}, 0},
 			{"it is silent for longer", longer, "[" + second + "]", "unknown", nil, 0},
 			{"a poll fails", failed, "[" + second + "]", "unknown", []string{"lock unknown: timeout"}, 0},
 			{"the target is back", other, "[" + second + "]", "held by b", []string{"lock held by b (backend 2)"}, 0},
+			{
+				"b stops leading", doubted, "[" + second + "]", "held by b, silent",
+				[]string{"lock held by b (backend 2), which does not lead (silent)"},
+				0,
+			},
 			{"the exporter stops", "", "", "unknown", []string{refused}, 0},
 			{
 				"it is back", other, "[" + second + "]", "held by b",

@@ -194,6 +194,9 @@ func (l *lockTimeline) build() {
 			l.add(*term.StartedAfter, stateUnknown)
 		}
 		l.add(term.Start, names[i])
+		if since, ok := leaderlessSince(term, l.lock); ok {
+			l.add(since, noLeader)
+		}
 		switch {
 		case term.End != nil:
 			if term.End.Sub(term.LastSeen) > l.maxGap() {
@@ -206,6 +209,20 @@ func (l *lockTimeline) build() {
 		}
 	}
 	l.addCurrentState(freeSince)
+}
+
+// leaderlessSince returns since when the holder of an ongoing term has not led. It returns false if the holder leads,
+// and for any other term, because the exporter reports only its current doubt. lock may be nil.
+func leaderlessSince(term exporter.Term, lock *exporter.Lock) (time.Time, bool) {
+	if !term.Ongoing || lock == nil || !lock.HeldWithoutLeader() || lock.Holder == nil || lock.Holder.PID != term.PID {
+		return time.Time{}, false
+	}
+	if age := lock.Holder.HeartbeatAgeSeconds; lock.Doubt == exporter.Silent && age != nil {
+		if last := term.LastSeen.Add(-time.Duration(*age * float64(time.Second))); last.After(term.Start) {
+			return last, true
+		}
+	}
+	return term.Start, true
 }
 
 // isCurrent reports whether polls still show the term. While a target is down, its term counts as ongoing, but no poll

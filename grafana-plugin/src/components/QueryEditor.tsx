@@ -18,6 +18,7 @@ const types: Array<{ value: QueryType; label: string; description: string }> = [
 ];
 
 const stats: Array<{ value: Stat; label: string; description?: string }> = [
+  { value: 'leaders', label: 'Leaders', description: '1 if the holder of the lock leads, otherwise 0' },
   { value: 'holders', label: 'Holders' },
   { value: 'waiters', label: 'Waiters' },
   { value: 'heartbeat_age_seconds', label: 'Heartbeat age' },

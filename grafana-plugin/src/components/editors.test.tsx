@@ -48,6 +48,8 @@ describe('QueryEditor', () => {
     expect(screen.queryByLabelText('Live')).toBeNull();
     await user.click(screen.getByRole('radio', { name: 'Waiters' }));
     expect(changed).toHaveBeenLastCalledWith({ refId: 'A', queryType: 'stats', stat: 'waiters' });
+    await user.click(screen.getByRole('radio', { name: 'Leaders' }));
+    expect(changed).toHaveBeenLastCalledWith({ refId: 'A', queryType: 'stats', stat: 'leaders' });
     await user.click(screen.getByRole('radio', { name: 'Timeline' }));
     expect(screen.getByLabelText('Limit')).toBeTruthy();
     await user.click(screen.getByRole('radio', { name: 'Events' }));
