@@ -87,3 +87,41 @@ func TestTimelinesShowAnOutageBetweenTwoSteps(t *testing.T) {
 		},
 	)
 }
+
+func TestExporterDecidesWhetherTheHolderLeads(t *testing.T) {
+	t.Parallel()
+	const lock = `target="t",datname="d",lock="background-leader"`
+	holding := func(led string, more ...series) []series {
+		return append(more, held("1x60"), holderIs("a", "1x60"), lockSeries("leader_lock_led", led),
+			lockSeries("leader_lock_term_start_timestamp_seconds", "7x60"))
+	}
+	leading := map[string][]sample{
+		"deployment.json: Leaders now: A":        ofDemo(1),
+		"deployment.json: Current term: Leads":   inRow(1, lock),
+		"deployment.json: Who holds the lock: A": inRow(1, `holder="a",application_name="a"`),
+		"deployment.json: New leader":            ofDemo(7000, lock, `holder="a",application_name="a"`),
+		fleetColumn + "Lock":                     inRow(1),
+		fleetColumn + "Leader since":             inRow(7000),
+		withOneLeader:                            total(1),
+	}
+	notLeading := func(state float64) map[string][]sample {
+		return map[string][]sample{
+			"deployment.json: Leaders now: A":              ofDemo(state),
+			"deployment.json: Current term: Leads":         inRow(0, lock),
+			"deployment.json: Who holds the lock: A":       inRow(0, `holder="holder does not lead"`),
+			"deployment.json: Leaders and lock holders: F": ofDemo(0),
+			"deployment.json: New leader":                  nil,
+			fleetColumn + "Lock":                           inRow(-1),
+			fleetColumn + "Leader since":                   nil,
+			withOneLeader:                                  total(0),
+			withoutLeader:                                  total(1),
+		}
+	}
+	runScenarios(t,
+		scenario{name: "a leader", input: holding("1x60", claim("a", "1x60")), want: leading},
+		scenario{name: "an exporter without a verdict", input: holding("_", claim("a", "1x60")), want: leading},
+		scenario{name: "psql", input: holding("0x60", claim("a", "0x60")), want: notLeading(-1)},
+		scenario{name: "psql, and no replica is scraped", input: holding("0x60"), want: notLeading(-1)},
+		scenario{name: "a silent holder claims to lead", input: holding("0x60", claim("a", "1x60")), want: notLeading(-3)},
+	)
+}

@@ -40,7 +40,8 @@ func fleetPanel() *dashboard.PanelBuilder {
 		title: "Who leads",
 		description: "One row per election of a deployment. New terms and the time without a lock holder are totals for " +
 			"the selected time range. \"Unknown\" means that Prometheus does not scrape the replicas or the exporter, or that " +
-			"the exporter cannot reach its server. Faults come first. Click a name to open the deployment's dashboard.",
+			"the exporter cannot reach its server. \"Blocked\" means that the holder of the lock does not lead. " +
+			"Faults come first. Click a name to open the deployment's dashboard.",
 	}.table(
 		[]label{
 			{"deployment", "Deployment", 0},
@@ -49,11 +50,12 @@ func fleetPanel() *dashboard.PanelBuilder {
 			{"application_name", "", 0},
 		},
 		column{title: "Leaders", query: leaderState(), states: leaders(), width: 170},
-		column{title: "Lock", query: lockHeld(), states: lockState(), width: 70},
+		column{title: "Lock", query: holderState(), states: lockState(), width: 80},
 		column{title: "Holder", hidden: true, query: currentHolder()}, // for the label holder
 		column{
-			title: "Leader since", query: "1000 * " + maxByElection(lockSelector("leader_lock_term_start_timestamp_seconds")),
-			unit: units.DateTimeFromNow, missing: noLeader, width: 130,
+			title: "Leader since",
+			query: "1000 * " + maxByElection(ifLeading(lockSelector("leader_lock_term_start_timestamp_seconds"))),
+			unit:  units.DateTimeFromNow, missing: noLeader, width: 130,
 		},
 		column{
 			title: "Heartbeat age", query: maxByElection(lockSelector("leader_lock_holder_heartbeat_age_seconds")),

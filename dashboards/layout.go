@@ -39,8 +39,8 @@ func fleet() *dashboard.DashboardBuilder {
 	d := newDashboard(fleetUID, "Background leaders", "Who leads in each deployment, since when, and whether it works.").
 		WithVariable(datasourceVariable()).WithVariable(deploymentsVariable()).WithVariable(lockVariable())
 	return place(d, []row{
-		{"All deployments", 4, []placed{{10, deploymentsPanel()}, {14, unhealthyPanel()}}},
-		{"Each deployment", 20, []placed{{24, fleetPanel()}}},
+		{1, "All deployments", 4, []placed{{10, deploymentsPanel()}, {14, unhealthyPanel()}}},
+		{4, "Each deployment", 12, []placed{{24, fleetPanel()}, {24, fleetEpisodesPanel()}}},
 	})
 }
 
@@ -51,36 +51,43 @@ func deployment() *dashboard.DashboardBuilder {
 		WithVariable(datasourceVariable()).WithVariable(deploymentVariable()).WithVariable(lockVariable()).
 		WithVariable(checkIntervalVariable()).Annotation(newTerms()).Link(linkToFleet())
 	return place(d, []row{
-		{"Now", 4, []placed{
+		{1, "Now", 4, []placed{
 			{8, leadersPanel()},
 			{8, objectivePanel()},
 			{8, alertsNowPanel()},
 			{24, termPanel()},
 		}},
-		{"Who leads over time", 6, []placed{
+		{6, "Who leads over time", 6, []placed{
 			{24, replicasPanel()},
 			{24, lockPanel()},
 			{12, claimsAndHoldersPanel()},
 			{12, heartbeatPanel()},
 		}},
-		{"Lock and alerts", 4, []placed{
+		{32, "Gaps and overlaps in this time range", 6, []placed{
+			{6, measuredSharePanel()},
+			{6, unknownTimePanel()},
+			{12, episodeLengthPanel()},
+			{24, episodesPanel()},
+			{24, replicaTermsPanel()},
+		}},
+		{11, "Lock and alerts", 4, []placed{
 			{24, sessionPanel()},
 			{24, alertsPanel()},
 		}},
-		{"Leader changes", 7, []placed{
+		{14, "Leader changes", 7, []placed{
 			{6, rangePanel()},
 			{10, handoverPanel()},
 			{8, sharePanel()},
 		}},
-		{"Loops", 8, []placed{
+		{18, "Loops", 8, []placed{
 			{12, passesPanel()},
 			{12, runningPassesPanel()},
 			{24, loopsPanel()},
 		}},
-		{"Workers", 10, []placed{
+		{22, "Workers", 10, []placed{
 			{24, workersPanel()},
 		}},
-		{"Exporter", 6, []placed{
+		{24, "Exporter", 6, []placed{
 			{10, upPanel()},
 			{4, serverPanel()},
 			{10, lastPollPanel()},
@@ -94,6 +101,7 @@ func deployment() *dashboard.DashboardBuilder {
 
 // row is a title and its panels from left to right.
 type row struct {
+	id     uint32 // its panels get the following IDs; links to a panel contain its ID
 	title  string
 	height uint32
 	panels []placed
@@ -105,14 +113,14 @@ type placed struct {
 	panel *dashboard.PanelBuilder
 }
 
-// place adds the rows to the dashboard. The builder computes the positions. The IDs start at 1.
+// place adds the rows to the dashboard. The builder computes the positions.
 func place(d *dashboard.DashboardBuilder, rows []row) *dashboard.DashboardBuilder {
-	id := uint32(0)
-	next := func() uint32 { id++; return id }
 	for _, r := range rows {
-		d.WithRow(dashboard.NewRowBuilder(r.title).Id(next()))
+		id := r.id
+		d.WithRow(dashboard.NewRowBuilder(r.title).Id(id))
 		for _, p := range r.panels {
-			d.WithPanel(p.panel.Id(next()).Span(p.width).Height(r.height))
+			id++
+			d.WithPanel(p.panel.Id(id).Span(p.width).Height(r.height))
 		}
 	}
 	return d

@@ -196,8 +196,11 @@ func leadership(exporter map[string][]string, deployment string, from time.Time)
 		}
 	}
 	all = append(all, simulated{fmt.Sprintf("background_leader:exactly_one:bool{deployment=%q}", deployment), constant(1)})
+	all = append(all,
+		simulated{fmt.Sprintf("background_leader:terms_known_until:timestamp{deployment=%q}", deployment), rising(15)})
 	for replica := range 3 {
 		labels := fmt.Sprintf(`{deployment=%q,instance="%s-%d:9090",job="plexsphere"}`, deployment, deployment, replica)
+		lastTerm := strings.Replace(labels, "{", `{ago="0",`, 1)
 		leads := func(scrape int) float64 {
 			if scrape/40%3 == replica {
 				return 1
@@ -209,6 +212,10 @@ func leadership(exporter map[string][]string, deployment string, from time.Time)
 			simulated{"plexsphere_background_leader_waiting" + labels, constant(0)},
 			simulated{"plexsphere_background_leader_refused_transactions_total" + labels, constant(0)},
 			simulated{"plexsphere_background_leader_failed_attempts_total" + labels, constant(0)},
+			simulated{"plexsphere_background_leader_joined_timestamp_seconds" + labels, constant(begin)},
+			simulated{"plexsphere_background_leader_clock_timestamp_seconds" + labels, constant(begin)},
+			simulated{"plexsphere_background_leader_term_start_timestamp_seconds" + lastTerm, constant(begin)},
+			simulated{"plexsphere_background_leader_term_end_timestamp_seconds" + lastTerm, constant(begin)},
 		)
 	}
 	return all

@@ -7,13 +7,16 @@ import (
 
 // Queries that name replicas and lock holders.
 
-// replicas is 1 for each replica that claims to lead, else 0. The label replica has the value of the label pod. Without
-// one, it has the address that Prometheus scrapes.
-func replicas() string {
+// replicas is 1 for each replica that claims to lead, else 0.
+func replicas() string { return byReplica(selector("plexsphere_background_leader")) }
+
+// byReplica aggregates by the label replica, which has the value of the label pod. Without one, it has the address that
+// Prometheus scrapes.
+func byReplica(series string) string {
 	return fmt.Sprintf(`max by (deployment, election, replica) (label_replace(
   label_replace(%s, "replica", "$1", "instance", "(.*)"),
   "replica", "$1", "pod", "(.+)"
-))`, selector("plexsphere_background_leader"))
+))`, series)
 }
 
 // named adds the label holder to series with an application_name. An elector writes the name of its replica after the
@@ -25,10 +28,11 @@ func named(expr string) string {
 )`, expr)
 }
 
-// Values of the label holder while not exactly one session holds the lock.
+// Values of the label holder while the lock has no leader.
 const (
 	nobody          = "nobody"
 	severalSessions = "several sessions"
+	notLeading      = "holder does not lead"
 )
 
 // currentHolder returns one series per election, with the name of the session that holds the lock in the label holder.
@@ -46,6 +50,7 @@ func holderInStep() string {
 	return firstOf(
 		called(severalSessions, maxByElection(highestInStep(lockSelector("leader_lock_holders")))+" > 1"),
 		called(nobody, maxByElection(lowestInStep(lockSelector("leader_lock_held")))+" == 0"),
+		called(notLeading, maxByElection(lowestInStep(lockSelector("leader_lock_led")))+" == 0"),
 		holderName(),
 		unknownHolder(),
 	)
@@ -76,7 +81,7 @@ func holderColors() string {
 	since := fmt.Sprintf("min by (application_name) (min_over_time(timestamp(%s)[$__range:$__interval]))",
 		lockSelector("leader_lock_holder_info"))
 	var colors []string
-	for _, s := range []state{{0, nobody, red}, {0, severalSessions, red}, {0, unknown, grey}} {
+	for _, s := range []state{{0, nobody, red}, {0, severalSessions, red}, {0, notLeading, red}, {0, unknown, grey}} {
 		name := fmt.Sprintf(`label_replace(vector(0), "application_name", %q, "", "")`, s.text)
 		colors = append(colors, colored(name, s.color))
 	}

@@ -70,12 +70,13 @@ func (m colorMode) Build() (dashboard.FieldColor, error) {
 
 // column is one query of a table.
 type column struct {
-	title  string
-	hidden bool // the table needs the query, but does not show its value
-	sorts  bool // rows with lower values come first
-	query  string
-	unit   string
-	states []state
+	title    string
+	hidden   bool // the table needs the query, but does not show its value
+	sorts    bool // rows with lower values come first
+	query    string
+	unit     string
+	decimals int
+	states   []state
 	// missing is the text for a missing value. Empty means unknown.
 	missing string
 	width   int // in pixels; 0 means a share of the remaining width, at least 150
@@ -99,6 +100,9 @@ func (c column) override() []dashboard.DynamicConfigValue {
 		{Id: "unit", Value: c.unit},
 		{Id: "noValue", Value: c.missing},
 		{Id: "mappings", Value: mappings(c.states, c.missing, true)},
+	}
+	if c.decimals > 0 {
+		settings = append(settings, dashboard.DynamicConfigValue{Id: "decimals", Value: c.decimals})
 	}
 	if c.width > 0 {
 		settings = append(settings, dashboard.DynamicConfigValue{Id: "custom.width", Value: c.width})

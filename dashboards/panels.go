@@ -24,7 +24,8 @@ func objectivePanel() *dashboard.PanelBuilder {
 		title: "One leader, last 30 days", unit: units.PercentUnit, states: neutralCount(),
 		queries: []query{instantQuery("{{deployment}} {{election}}", shareOfTimeWithOneLeader())},
 		description: "Share of the last 30 days in which exactly one replica claimed to lead. The value is unknown if " +
-			"Prometheus does not have the rules of this project, which record it.",
+			"Prometheus does not have the rules of this project, which record it. It misses short gaps and overlaps: see " +
+			"\"Time with one leader\".",
 	}.stat().Decimals(2)
 }
 
@@ -54,6 +55,10 @@ func termPanel() *dashboard.PanelBuilder {
 		},
 		column{title: "Since", query: term(", client_addr"), unit: units.DatetimeISO, width: 170},
 		column{title: "Waiting", query: perLock("leader_lock_waiters"), width: 80},
+		column{title: "Leads", query: verdict(), states: leadsState(), width: 70},
+		column{
+			title: "Term age", query: perLock("leader_lock_term_age_seconds"), unit: units.Seconds, decimals: 1, width: 110,
+		},
 	)
 }
 
@@ -96,8 +101,9 @@ func lockPanel() *dashboard.PanelBuilder {
 		title: "Who holds the lock", unit: "string",
 		queries: []query{rangeQuery("{{holder}}", holderInStep()), instantQuery("{{holder}}", holderColors())},
 		description: "Which session holds the lock according to pg_locks, with one row per election and one colour per " +
-			"session. Compare it with the panel above. It is red if nobody or several sessions hold the lock, and grey if the " +
-			"exporter does not know. A short fault colours a whole step of the time axis.",
+			"session. Compare it with the panel above. It is red if nobody or several sessions hold the lock, or if the " +
+			"holder does not lead. It is grey if the exporter does not know. " +
+			"A short fault colours a whole step of the time axis.",
 	}.names("holder")
 }
 
@@ -116,8 +122,9 @@ func claimsAndHoldersPanel() *dashboard.PanelBuilder {
 			rangeQuery("failed attempts of standby replicas {{election}}",
 				fmt.Sprintf("sum by (deployment, election) (increase(%s[$__rate_interval]))",
 					selector("plexsphere_background_leader_failed_attempts_total"))),
+			rangeQuery("holders that lead {{election}}", worstInStep(holderLeads())),
 		},
-		description: "The first two lines are 1 in normal operation, except during a handover. The others are 0. " +
+		description: "The first two lines and the last are 1, except during a handover. The others are 0. " +
 			"A new leader waits until the guarded transactions of the old one have ended. PostgreSQL refuses those that " +
 			"come too late. Each point shows the worst value since the previous one.",
 	}.lines()

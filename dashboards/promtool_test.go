@@ -229,6 +229,7 @@ func TestPanelsInUnusualStates(t *testing.T) {
 			[]sample{
 				{`{holder="nobody",application_name="nobody",color="red"}`, 0},
 				{`{holder="several sessions",application_name="several sessions",color="red"}`, 0},
+				{`{holder="holder does not lead",application_name="holder does not lead",color="red"}`, 0},
 				{`{holder="unknown",application_name="unknown",color="#8e8e8e"}`, 0},
 				{`{holder="r2",application_name="api/r2",color="green"}`, 0},
 				{`{holder="r1",application_name="api/r1",color="blue"}`, 120},

@@ -80,14 +80,34 @@ func lockHeld() string { return maxByElection(lockSelector("leader_lock_held")) 
 
 func serverUp() string { return fmt.Sprintf("max by (deployment) (%s)", selector("leader_lock_up")) }
 
-// leaderState is the number of leaders. Two negative values mark contradictions: -1 means that a session holds the lock
-// but no replica claims to lead, and -2 means that one replica leads without the lock.
+// verdict is 1 if the holder of a lock leads, else 0. Older exporters and sql_exporter only know whether it is held.
+func verdict() string {
+	return fmt.Sprintf("(%s or %s)", perLock("leader_lock_led"), perLock("leader_lock_held"))
+}
+
+func holderLeads() string { return maxByElection(verdict()) }
+
+// ifLeading drops the series of locks whose holder does not lead.
+func ifLeading(expr string) string {
+	return fmt.Sprintf("%s unless on (%s) %s == 0", expr, lockLabels, perLock("leader_lock_led"))
+}
+
+// holderState is 1 if the holder leads, 0 if the lock is free, and -1 if its holder does not lead.
+func holderState() string { return fmt.Sprintf("(2 * %s - %s)", holderLeads(), lockHeld()) }
+
+// leaderState is the number of leaders. Negative values mark contradictions: -1 means that a session holds the lock but
+// no replica claims to lead, -2 that one replica leads without the lock, and -3 that one claims to lead but the holder
+// does not. Without replicas, the exporter can tell that nobody leads, but not that only one does.
 func leaderState() string {
 	return fmt.Sprintf(`(%[1]s == 0 and %[2]s == 1) - 1
 or
 (%[1]s == 1 and %[2]s == 0) - 3
 or
-%[1]s`, claims(), lockHeld())
+(%[1]s == 1 and %[3]s == 0) - 4
+or
+%[1]s
+or
+%[4]s < 1`, claims(), lockHeld(), holderLeads(), holderState())
 }
 
 // shareOfTimeWithOneLeader uses a recording rule of package alerts.

@@ -71,7 +71,10 @@ func TestQueriesHaveNoFixedRange(t *testing.T) {
 		for _, match := range window.FindAllStringSubmatch(lastSeen.ReplaceAllString(q.expr, ""), -1) {
 			want := []string{"$__rate_interval", "$__interval", "$__interval:"}
 			if q.instant {
-				want = []string{"$__range", "$__range:$__interval"}
+				want = []string{"$__range", "$__range:$__interval", "$__range:5m"}
+				if strings.Contains(q.expr, ":$__interval]") { // the steps of a subquery
+					want = append(want, "$__interval")
+				}
 			}
 			objective := match[1] == "30d" && strings.Contains(q.expr, "background_leader:exactly_one:bool{")
 			if !slices.Contains(want, match[1]) && !objective {
@@ -91,7 +94,7 @@ func TestVariablesAreMatchedAsRegularExpressions(t *testing.T) {
 			if names := matcher.FindStringSubmatch(use); len(names) == 3 {
 				escaped = names[1] == names[2]
 			}
-			allowed := strings.HasSuffix(use, "[$__rate_interval") || strings.HasSuffix(use, "[$__range") ||
+			allowed := strings.HasSuffix(use, "$__rate_interval") || strings.HasSuffix(use, "$__range") ||
 				strings.HasSuffix(use, "$__interval") || strings.HasSuffix(use, `", "$1`) || // of label_replace
 				strings.HasSuffix(use, "vector(4 * ${check_interval}")
 			if !allowed && !escaped {

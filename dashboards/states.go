@@ -27,6 +27,7 @@ type state struct {
 // leaders returns the states of leaderState.
 func leaders() []state {
 	return []state{
+		{-3, notLeading, red},
 		{-2, "leader without the lock", red},
 		{-1, "lock held, but no leader", red},
 		{0, "no leader", red},
@@ -40,7 +41,9 @@ func leaders() []state {
 // replicaRole returns the states of a replica's own gauge.
 func replicaRole() []state { return []state{{0, "standby", blue}, {1, "leader", green}} }
 
-func lockState() []state { return []state{{0, "free", red}, {1, "held", green}} }
+func lockState() []state { return []state{{-1, "blocked", red}, {0, "free", red}, {1, "held", green}} }
+
+func leadsState() []state { return []state{{0, "no", red}, {1, "yes", green}} }
 
 func upState() []state { return []state{{0, "down", red}, {1, "up", green}} }
 

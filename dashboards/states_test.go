@@ -130,6 +130,7 @@ func TestOnlyOneLeaderIsGreen(t *testing.T) {
 	for name, f := range fields {
 		for value, want := range map[float64]shown{
 			0: {"no leader", "red"}, 1: {"1 leader", "green"}, 2: {"2 leaders", "red"}, 3: {"3 leaders", "red"},
+			-3: {"holder does not lead", "red"},
 			17: {"more than 3 leaders", "red"},
 			-1: {"lock held, but no leader", "red"}, -2: {"leader without the lock", "red"},
 		} {

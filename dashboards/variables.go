@@ -58,7 +58,7 @@ func option(text, value string) dashboard.VariableOption {
 // newTerms marks the start of each term with the name of the new leader. The value of the series is the start time.
 func newTerms() *dashboard.AnnotationQueryBuilder {
 	return dashboard.NewAnnotationQueryBuilder().Name("New leader").Datasource(datasource()).Enable(true).Hide(false).
-		IconColor(blue).Expr(term("")).UseValueForTime(true).Step("15s").
+		IconColor(blue).Expr(ifLeading(term(""))).UseValueForTime(true).Step("15s").
 		TitleFormat("{{holder}} leads").TextFormat("{{target}} {{datname}}")
 }
 

@@ -73,7 +73,8 @@ it('numbers of problems in tables are plain if 0, else red', () => {
       .map(({ matcher }) => [matcher.options, ...[0, 1].map(show(panel, [number(matcher.options)])(0, 0))])
       .filter(([, zero]) => zero[0] === '0')
   );
-  expect(found.map(([title]) => title)).toEqual(['Firing alerts', 'Failed', 'Exhausted', 'Restarts', 'Panics']);
+  const titles = ['Firing alerts', 'Gaps', 'Overlaps', 'Failed', 'Exhausted', 'Restarts', 'Panics'];
+  expect([...new Set(found.map(([title]) => title))]).toEqual(titles);
   for (const [title, zero, one] of found) {
     expect([title, zero, one]).toEqual([title, ['0', 'text'], ['1', 'red']]);
   }
