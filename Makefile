@@ -41,7 +41,7 @@ demo: demo-setup ## Run PostgreSQL, replicas, the exporter, Prometheus and Alert
 
 .PHONY: demo-setup
 demo-setup:
-	@tools/setup.sh go postgresql prometheus alertmanager
+	@tools/setup.sh go postgresql psql prometheus alertmanager
 
 .PHONY: build
 build: ## Build the commands into bin/

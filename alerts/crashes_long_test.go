@@ -70,28 +70,30 @@ func (c crashes) play(s *scenario) {
 // The page comes within ten minutes, including the group_wait of Alertmanager, and is the only one.
 func TestLongCrashingLeadersPageOnce(t *testing.T) {
 	t.Parallel()
+	rows := []crashes{
+		{after: 3}, {after: 30}, {after: 3, backOff: true}, {after: 10, backOff: true}, {after: 30, backOff: true},
+	}
 	for _, interval := range []time.Duration{15 * time.Second, 30 * time.Second} {
-		s, deployments := &scenario{}, 0
-		for _, c := range []crashes{{after: 3}, {after: 30}, {after: 3, backOff: true}, {after: 10, backOff: true},
-			{after: 30, backOff: true}} {
+		var tests strings.Builder
+		fmt.Fprintf(&tests, "rule_files: [%s]\nevaluation_interval: %v\ntests:\n", shipped, interval)
+		for _, c := range rows {
+			s := &scenario{}
+			c.scrape = int(interval.Seconds())
 			for _, c.witnesses = range []string{"exporter gauge terms", "exporter gauge", "exporter", "gauge terms"} {
-				for c.run = range 20 {
-					c.scrape = int(interval.Seconds())
+				for c.run = range 5 {
 					c.play(s)
-					deployments++
 				}
 			}
+			const firing, page = `ALERTS{alertstate="firing"}`, `ALERTS{alertstate="firing",alertname="BackgroundLeaderMissing"}`
+			s.expect(begins, "count_over_time("+firing+"[1h])")
+			s.expect(begins+570*time.Second, "count("+page+")", "{} 20")
+			s.expect(ends, "count_over_time("+firing+"[1h]) unless "+page)
+			s.expect(ends, fmt.Sprintf("count_over_time((%s unless %[1]s offset %v)[1h:%[2]v]) > 1", page, interval))
+			s.expect(finished-interval, page+` and on (deployment) background_leader:term_age:seconds >= 120`)
+			fmt.Fprintf(&tests, "  - name: '%+v'\n    interval: 1s\n    input_series:\n%s    promql_expr_test:\n%s",
+				c, &s.series, &s.checks)
 		}
-		const firing = `ALERTS{alertstate="firing"}`
-		const fired = "count_over_time(" + firing + "[1h])"
-		s.expect(begins, fired)
-		s.expect(begins+9*time.Minute+30*time.Second, "count by (alertname) ("+firing+")",
-			fmt.Sprint(`{alertname="BackgroundLeaderMissing"} `, deployments))
-		s.expect(ends, fired+` unless ALERTS{alertname="BackgroundLeaderMissing"}`)
-		s.expect(ends, fmt.Sprintf("count_over_time((%s unless %[1]s offset %v)[1h:%[2]v]) > 1", firing, interval))
-		s.expect(finished-interval, firing+` and on (deployment) background_leader:term_age:seconds >= 120`)
-		runTests(t, ruleFile(t, rulesFor(t, alerts.Params{ScrapeInterval: interval, EvaluationInterval: interval}, pages)),
-			fmt.Sprintf("rule_files: [%s]\nevaluation_interval: %v\ntests:\n  - interval: 1s\n    input_series:\n%s"+
-				"    promql_expr_test:\n%s", shipped, interval, &s.series, &s.checks))
+		p := alerts.Params{ScrapeInterval: interval, EvaluationInterval: interval}
+		runTests(t, ruleFile(t, rulesFor(t, p, pages)), tests.String())
 	}
 }

@@ -62,7 +62,7 @@ func (o *upOptions) validate() error {
 			err = errors.Join(err, fmt.Errorf("--grafana: %w", grafanaErr)) // the value may contain a password
 		}
 	}
-	if _, rulesErr := stack.Rules(o.CheckInterval); rulesErr != nil && err == nil {
+	if _, rulesErr := o.Rules(); rulesErr != nil && err == nil {
 		err = fmt.Errorf("--check-interval=%v: %w", o.CheckInterval, rulesErr)
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -135,9 +136,16 @@ func TestLongUpFailsWhenNoReplicaLeadsAtTheEnd(t *testing.T) {
 	d.await(t, `there is not exactly one leader at the end: no replica claims to lead, pg_locks shows psql`)
 }
 
-// The demo prints an alert when it fires and when it is resolved.
+// The demo prints an alert when it fires and when it is resolved. The command that it suggests causes a warning.
 func TestPagesArePrintedByTheDemo(t *testing.T) {
 	d := startDemo(t, "--check-interval=500ms")
+	tutorial := d.await(t, `An empty database for your own replicas: (\S+)`)[1]
+	demotest.StealLock(t, tutorial)
+	command := d.await(t, `To cause a short gap and see its warning: (.+)\n`)[1]
+	if out, err := exec.CommandContext(t.Context(), "sh", "-c", command).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	d.await(t, `warning   BackgroundLeaderGap of demo: .* For at least \d.*s, no replica`)
 	thief := demotest.StealLock(t, d.await(t, `PostgreSQL +process \d+ +(postgres://\S+)`)[1])
 	d.await(t, `critical  BackgroundLeaderMissing of demo: No replica leads the background work of deployment demo.`)
 	thief.Close(t.Context())

@@ -163,7 +163,7 @@ func panel(t *testing.T, title string) string {
 	for _, p := range dashboard.Panels {
 		if p.Title == title && len(p.Targets) > 0 { // not a row
 			return strings.NewReplacer("${deployment:regex}", "prod", "${lock:regex}", "background-leader", "$__range", "1m",
-				"$__rate_interval", "1m").Replace(p.Targets[0].Expr)
+				"$__rate_interval", "1m", "$__interval", "1s").Replace(p.Targets[0].Expr)
 		}
 	}
 	t.Fatalf("no panel %q", title)

@@ -14,6 +14,7 @@ type alertUpdate struct {
 	Status      string            `json:"status"`
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
+	StartsAt    time.Time         `json:"startsAt"`
 	Fingerprint string            `json:"fingerprint"` // identifies the label set
 
 	at time.Time // when it was received
@@ -26,12 +27,12 @@ const (
 )
 
 func (a alertUpdate) String() string {
-	state := a.Labels["severity"]
+	state, details := a.Labels["severity"], " "+a.Annotations["description"]
 	if a.Status == resolved {
-		state = resolved
+		state, details = resolved, ""
 	}
 	return fmt.Sprintf("%-8s  %s of %s: %s",
-		state, a.Labels["alertname"], a.Labels["deployment"], a.Annotations["summary"])
+		state, a.Labels["alertname"], a.Labels["deployment"], a.Annotations["summary"]+details)
 }
 
 // alertReceiver is the webhook that Alertmanager calls. Its methods are safe for concurrent use.

@@ -1,8 +1,10 @@
 package stack
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"time"
 )
 
 // deployment is a group of replicas that elect one leader, and the exporter that watches their lock.
@@ -37,13 +39,26 @@ func newDeployment(folder, name, dsn string, cfg Config) (*deployment, error) {
 	return d, err
 }
 
-// startAll starts the replicas and the exporter.
-func (d *deployment) startAll() error {
+// startAll starts the replicas and then the exporter, which would otherwise see their start as a gap.
+func (d *deployment) startAll(ctx context.Context) error {
 	var problems []error
 	for _, r := range d.replicas {
 		problems = append(problems, d.startReplica(r))
 	}
-	return errors.Join(append(problems, d.startExporter())...)
+	if err := errors.Join(problems...); err != nil {
+		return err
+	}
+	d.awaitClaim(ctx)
+	return d.startExporter()
+}
+
+// awaitClaim waits until a replica claims to lead. It gives up if one exits, and after startTimeout.
+func (d *deployment) awaitClaim(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for ctx.Err() == nil && d.fault() == nil && len(d.observe(ctx).claims) == 0 {
+		time.Sleep(observeInterval)
+	}
 }
 
 // startReplica starts or restarts a replica, with additional flags.
@@ -62,6 +77,7 @@ targets:
     locks:
       - name: background-leader
         key: 1886156915/1
+        check_interval: %v
         expected_application_names: ["plexsphere-*"]
 `
 
@@ -69,7 +85,7 @@ targets:
 // checks of the demo rely on the terms that it records.
 func (d *deployment) startExporter() error {
 	const config = "leader-exporter.yml"
-	return errors.Join(d.write(config, fmt.Appendf(nil, exporterConfig, d.name)),
+	return errors.Join(d.write(config, fmt.Appendf(nil, exporterConfig, d.name, d.cfg.CheckInterval)),
 		d.launch("leader-exporter", d.cfg.Exporter, []string{"PLEXSPHERE_DSN=" + d.watched},
 			"serve", "--config.file="+d.path(config), "--web.listen-address="+d.exporter, "--poll.max-duty-cycle=1",
 			"--history.path="+d.path("history.jsonl")))

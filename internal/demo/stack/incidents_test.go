@@ -140,7 +140,7 @@ func refusedExporter() scenario {
 			map[string]string{"target": "refused"},
 			"The exporter cannot ask the database of deployment refused who leads.",
 			"For at least 6s, leader_lock_up has been 0 for target refused, deployment refused. " +
-				"A replica leads, but nothing verifies it. The exporter cannot ask the database (reason: auth).",
+				"Nothing verifies who leads. The exporter cannot ask the database (reason: auth).",
 		}},
 		inject: func(t *testing.T, d *testDeployment) {
 			role := d.watcher()
@@ -162,7 +162,7 @@ func refusedExporter() scenario {
 // watcher is the exporter's role in scenarios that change its rights.
 func (d *testDeployment) watcher() string { return "watcher_of_" + d.name }
 
-// O12: The leader's process stops for a while. Another replica takes over in time, so no alert fires. The person on
+// O12: The leader's process stops for a while. Another replica takes over in time, so nothing pages. The person on
 // call then tries every command of every runbook.
 func frozenLeader() scenario {
 	return scenario{

@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,11 +29,12 @@ type monitor struct {
 	*processes
 	prometheus, alertmanager string // addresses
 	receiver                 *alertReceiver
+	interval                 time.Duration // of scrapes and evaluations
 }
 
 // startMonitor starts Prometheus, Alertmanager and the receiver. Close the result even if there is an error.
 func startMonitor(folder string, cfg Config, deployments ...*deployment) (*monitor, error) {
-	m := &monitor{processes: newProcesses(folder)}
+	m := &monitor{processes: newProcesses(folder), interval: cfg.scrapeEvery()}
 	var err error
 	if m.prometheus, err = cfg.address(prometheusPort); err != nil {
 		return m, err
@@ -75,16 +77,19 @@ func (m *monitor) startAlertmanager(cfg Config) error {
 		"--web.listen-address="+m.alertmanager, "--cluster.listen-address="))
 }
 
-// Rules returns the alert rules for replicas with this CheckInterval.
-func Rules(checkInterval time.Duration) ([]byte, error) {
+// Rules returns the alert rules for the demo's intervals.
+func (c Config) Rules() ([]byte, error) {
 	return alerts.Rules(alerts.Params{
-		CheckInterval: checkInterval, ScrapeInterval: scrapeInterval, EvaluationInterval: scrapeInterval,
+		CheckInterval: c.CheckInterval, ScrapeInterval: c.scrapeEvery(), EvaluationInterval: c.scrapeEvery(),
+		GroupWait: groupWait, EpisodeThreshold: c.episodeThreshold,
 	})
 }
 
+func (c Config) scrapeEvery() time.Duration { return cmp.Or(c.scrapeInterval, scrapeInterval) }
+
 // startPrometheus starts or restarts Prometheus.
 func (m *monitor) startPrometheus(cfg Config, deployments ...*deployment) error {
-	rules, err := Rules(cfg.CheckInterval)
+	rules, err := cfg.Rules()
 	if err != nil {
 		return err
 	}
@@ -100,7 +105,7 @@ const prometheusConfig = "prometheus.yml"
 // configurePrometheus writes the configuration. Prometheus loads it when it starts, and after SIGHUP.
 func (m *monitor) configurePrometheus(deployments []*deployment) error {
 	setup := prometheus.Setup{
-		ScrapeInterval: scrapeInterval, EvaluationInterval: scrapeInterval, Alertmanagers: []string{m.alertmanager},
+		ScrapeInterval: m.interval, EvaluationInterval: m.interval, Alertmanagers: []string{m.alertmanager},
 	}
 	for _, d := range deployments {
 		watched := prometheus.Deployment{Name: d.name, Exporters: []string{d.exporter}}

@@ -18,7 +18,8 @@ import (
 // Each fault fires the right alerts once, and they are resolved after the fault is repaired. Healthy deployments and a
 // rolling restart fire no alert.
 func TestPagesFireOnceAndResolve(t *testing.T) {
-	b := newTestbed(t, scenarios())
+	// Some scenarios cause short gaps on the way. Each gap that pages is longer than this.
+	b := newTestbed(t, scenarios(), func(cfg *Config) { cfg.episodeThreshold = 8 * time.Second })
 	const atOnce = 10 // all of them would keep two processors busy
 	var running sync.WaitGroup
 	free := make(chan struct{}, atOnce)

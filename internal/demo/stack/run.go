@@ -81,13 +81,22 @@ func (s *stack) show(ctx context.Context) {
 	}
 	s.showInGrafana(ctx)
 	s.say("log files: %s", s.path("*.log"))
+	s.say("An empty database for your own replicas: %s", s.database.DSN("tutorial"))
 	s.say("To see another replica take over, kill the leader: %s", s.killCommand())
+	s.say("To cause a short gap and see its warning: %s", s.gapCommand())
 	s.say("Ctrl-C stops everything")
 }
 
 // killCommand returns a shell command that kills the leader.
 func (s *stack) killCommand() string {
 	return fmt.Sprintf("kill -9 %d", s.running[s.checker.holder].PID())
+}
+
+// gapCommand returns a shell command that takes the lock from the leader, for too short a time to page.
+func (s *stack) gapCommand() string {
+	return fmt.Sprintf(`psql -X '%s' -c "SELECT pg_terminate_backend(pid), pg_advisory_lock(1886156915, 1), pg_sleep(%v)`+
+		` FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE classid = 1886156915 AND datname = 'plexsphere'"`,
+		s.dsn, (2*s.cfg.CheckInterval + time.Second).Seconds())
 }
 
 // until observes at a fixed interval and prints changes, until done returns true or an error.

@@ -157,7 +157,7 @@ func exporterScenarios() []scenario {
 			name: "unwatched",
 			alerts: []expected{{
 				"LeaderExporterDown", "warning", nil, "No exporter reports on deployment unwatched.",
-				"For at least 6s, Prometheus has not scraped an exporter that watches deployment unwatched. A replica ",
+				"For at least 6s, Prometheus has not scraped an exporter that watches deployment unwatched. Nothing ",
 			}},
 			inject: func(t *testing.T, d *testDeployment) {
 				if err := d.stop("leader-exporter"); err != nil {

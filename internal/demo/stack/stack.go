@@ -27,6 +27,9 @@ type Config struct {
 	Grafana *grafanaapi.Client // shows the dashboards while the demo runs; can be nil
 
 	Demo, Exporter, Prometheus, Alertmanager string // program paths; Demo is plexsphere-demo
+
+	scrapeInterval   time.Duration // also the evaluation interval; 0 means a second
+	episodeThreshold time.Duration // of the rules; 0 means their default
 }
 
 // stack is the running demo. It belongs to the goroutine of Run.
@@ -59,7 +62,7 @@ func (s *stack) start(ctx context.Context) error {
 		return err
 	}
 	s.atEnd(func() error { return s.stop() })
-	if err := s.startAll(); err != nil {
+	if err := s.startAll(ctx); err != nil {
 		return err
 	}
 	s.monitor, err = startMonitor(folder, s.cfg, s.deployment)
@@ -103,8 +106,10 @@ func (s *stack) startDatabase(ctx context.Context, folder string) error {
 		return err
 	}
 	s.atEnd(s.database.Close)
-	if err := s.database.Exec(ctx, "postgres", "CREATE DATABASE plexsphere"); err != nil {
-		return err
+	for _, name := range []string{"plexsphere", "tutorial"} {
+		if err := s.database.Exec(ctx, "postgres", "CREATE DATABASE "+name); err != nil {
+			return err
+		}
 	}
 	if s.pool, err = pgxpool.New(ctx, s.database.DSN("plexsphere")); err != nil {
 		return err

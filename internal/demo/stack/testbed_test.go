@@ -5,6 +5,7 @@ package stack
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,7 +20,13 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-func TestMain(m *testing.M) { pgtest.Main(m) }
+func TestMain(m *testing.M) {
+	if len(os.Args) < 2 || os.Args[1] != "replica" {
+		pgtest.Main(m)
+	} else if err := runProbe(os.Args[2:]); err != nil {
+		panic(err)
+	}
+}
 
 // testbed is one Prometheus and one Alertmanager that watch many deployments. Most deployments share a PostgreSQL
 // server, so the test finds alerts that name the wrong deployment.
@@ -39,7 +46,7 @@ type testDeployment struct {
 }
 
 // newTestbed prepares three replicas and an exporter for each scenario, and starts Prometheus.
-func newTestbed(t *testing.T, scenarios []scenario) *testbed {
+func newTestbed(t *testing.T, scenarios []scenario, configure func(*Config)) *testbed {
 	t.Helper()
 	bin := demotest.Build(t)
 	cfg := Config{
@@ -47,6 +54,7 @@ func newTestbed(t *testing.T, scenarios []scenario) *testbed {
 		Demo: filepath.Join(bin, "plexsphere-demo"), Exporter: filepath.Join(bin, "leader-exporter"),
 		Prometheus: "prometheus", Alertmanager: "prometheus-alertmanager",
 	}
+	configure(&cfg)
 	b := &testbed{deployments: make(map[string]*testDeployment)}
 	shared := pgtest.Cluster(t, pgserver.Options{
 		Settings: map[string]string{"max_connections": "500", "max_prepared_transactions": "2"},
@@ -112,20 +120,22 @@ func (d *testDeployment) start(t *testing.T) {
 	t.Helper()
 	d.starting.Lock()
 	defer d.starting.Unlock()
-	if err := d.startAll(); err != nil {
+	if err := d.startAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	d.awaitLeader(t)
 	d.scraped = append(d.scraped, d.deployment)
-	if err := d.configurePrometheus(d.scraped); err != nil {
-		t.Fatal(err)
-	}
-	if err := d.monitor.running["prometheus"].Signal(syscall.SIGHUP); err != nil {
-		t.Fatal(err)
-	}
+	d.reload(t)
 	d.await(t, "Prometheus scrapes all of "+d.name, func() (bool, string) {
 		return d.scrapes(context.Background(), d.deployment), ""
 	})
+}
+
+// reload makes Prometheus scrape the deployments that have started.
+func (b *testbed) reload(t *testing.T) {
+	t.Helper()
+	must(t, b.configurePrometheus(b.scraped))
+	must(t, b.running["prometheus"].Signal(syscall.SIGHUP))
 }
 
 // stopAll stops what is still running.
