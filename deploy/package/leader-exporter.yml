@@ -1,5 +1,5 @@
 # The configuration of leader-exporter. This page describes all keys:
-# https://github.com/plexsphere/leader-exporter/blob/main/docs/configuration.md#the-exporters-file
+# docs/configuration.md in the source code
 #
 # After a change, run: sudo systemctl reload leader-exporter
 # Only root and the exporter can read this folder, so passwords are safe in its files.

@@ -13,6 +13,17 @@ import (
 
 const module = "github.com/plexsphere/leader-exporter"
 
+// A release must also install without a checkout. A replace directive in go.mod would prevent that, for example.
+func TestExporterInstallsFromAModuleProxy(t *testing.T) {
+	t.Parallel()
+	const script = "go install " + module + `/cmd/leader-exporter@latest
+		"$(go env GOPATH)/bin/leader-exporter" --version`
+	version := shellIn(t, t.TempDir(), append(os.Environ(), moduleProxy(t)...), script)
+	if !strings.Contains(version, "leader-exporter version 0.1.0 ") {
+		t.Errorf("the installed exporter does not know its version:\n%s", version)
+	}
+}
+
 // moduleProxy publishes this checkout as a release on a module proxy in a folder. It returns the environment in which
 // the go command uses that proxy, and a module cache of its own.
 func moduleProxy(t *testing.T) []string {

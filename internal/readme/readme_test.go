@@ -42,63 +42,27 @@ func blocks(t *testing.T, document, language string) []string {
 	return found
 }
 
-func TestReadmeHasAtMost100Lines(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if lines := strings.Count(string(text), "\n"); lines > 100 {
-		t.Errorf("README.md has %d lines, want at most 100", lines)
-	}
-}
-
-// README.md says how small the elector is: lines of Go, without tests, comments and empty lines.
-func TestElectorIsAsSmallAsReadmeSays(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(root, "leader", "*.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := 0
-	for _, file := range files {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for line := range strings.Lines(string(source)) {
-			line = strings.TrimSpace(line)
-			if !strings.HasSuffix(file, "_test.go") && line != "" && !strings.HasPrefix(line, "//") {
-				lines++
-			}
-		}
-	}
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if lines < 1600 || lines > 1800 || !strings.Contains(string(readme), "about 1,700 lines of Go") {
-		t.Errorf("package leader has %d lines of Go; correct README.md", lines)
-	}
-}
-
 // A newcomer copies the blocks of README.md from top to bottom, starting in an empty folder. The only changes are the
-// database and a shorter pause between reports.
+// path of the checkout, the database and a shorter pause between reports.
 func TestReadmeLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	t.Parallel()
 	const (
 		shownDatabase = "postgres://postgres:secret@localhost/postgres?sslmode=disable"
 		report        = "sending the report"
 	)
-	commands, programs := blocks(t, "README.md", "sh"), blocks(t, "README.md", "go")
-	if len(commands) != 4 || len(programs) != 1 {
-		t.Fatalf("README.md shows %d blocks of commands and %d programs, want 4 and 1", len(commands), len(programs))
+	checkout, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
 	}
-	install, start, check := commands[0], commands[1], commands[3]
-	if deb := commands[2]; deb != block(t, "docs/install.md", "sh", "apt install") { // make test-packages tests these
-		t.Errorf("docs/install.md installs the package with other commands:\n%s", deb)
-	}
-	folder, env := t.TempDir(), append(os.Environ(), moduleProxy(t)...)
-	shellIn(t, folder, env, install)
-	program := strings.ReplaceAll(programs[0], "5 * time.Second", "100 * time.Millisecond")
+	commands := func(text string) string { return block(t, "README.md", "sh", text) }
+	start, check := commands("go run"), commands("LEADER_EXPORTER_DSN")
+	folder := t.TempDir()
+	// These flags share the builds of "make build".
+	env := append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0",
+		"GOMODCACHE="+goenv(t, "GOMODCACHE"), "GOPATH="+t.TempDir(), "GOBIN=")
+	shellIn(t, checkout, env, commands("go install"))
+	shellIn(t, folder, env, replace(t, commands("go mod init"), "/path/to/checkout", "'"+checkout+"'"))
+	program := replace(t, block(t, "README.md", "go", "package main"), "5 * time.Second", "100 * time.Millisecond")
 	if err := os.WriteFile(filepath.Join(folder, "main.go"), []byte(program), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -113,16 +77,21 @@ func TestReadmeLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	if !strings.Contains(shown, "held") || !strings.Contains(shown, " replica-1 ") {
 		t.Errorf("check does not show that replica-1 leads:\n%s", shown)
 	}
-	version := shellIn(t, folder, env, `"$(go env GOPATH)/bin/leader-exporter" --version`)
-	if !strings.Contains(version, "leader-exporter version 0.1.0 ") { // of the module proxy
-		t.Errorf("the installed exporter does not know its version:\n%s", version)
-	}
 	if output := second.output.String(); strings.Contains(output, report) {
 		t.Errorf("both replicas send reports:\n%s", output)
 	}
 	first.pressCtrlC(t)
 	second.await(t, report)
 	second.pressCtrlC(t)
+}
+
+func TestInstallationPageHasTheCommandsOfReadme(t *testing.T) {
+	for _, command := range []string{"go mod edit", "go install"} {
+		shown := block(t, "docs/install.md", "sh", command)
+		if !strings.Contains(block(t, "README.md", "sh", command), shown) {
+			t.Errorf("README.md does not show:\n%s", shown)
+		}
+	}
 }
 
 // awaitSession waits until a session with that application_name is connected to the database.

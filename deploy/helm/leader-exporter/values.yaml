@@ -2,10 +2,10 @@
 #
 #   kubectl create secret generic leader-exporter --from-literal=dsn='postgres://…?sslmode=verify-full'
 #
-# Examples for other situations: https://github.com/plexsphere/leader-exporter/tree/main/deploy/helm/examples
+# Examples for other situations: deploy/helm/examples
 
 # The exporter's configuration file. List more targets to watch more servers. All keys:
-# https://github.com/plexsphere/leader-exporter/blob/main/docs/configuration.md#the-exporters-file
+# docs/configuration.md#the-exporters-file
 config:
   targets:
     - name: default
@@ -18,7 +18,7 @@ config:
 secrets: [leader-exporter]
 
 # More flags of the exporter, such as --log.format=json. All flags:
-# https://github.com/plexsphere/leader-exporter/blob/main/docs/command-line.md#flags
+# docs/command-line.md#flags
 args: []
 
 # To keep the history of past leaders when the pod stops, set the size of a volume, such as 100Mi.
@@ -26,6 +26,7 @@ history:
   size: ""
   storageClassName: "" # default: that of the cluster
 
+# No image is published yet. Build and push your own, and name it here: docs/install.md#kubernetes
 image:
   repository: ghcr.io/plexsphere/leader-exporter
   tag: "" # default: the version of the chart
