@@ -25,13 +25,13 @@ include release/release.mk
 # The parts of "make test" and "make test-long", in order. Those that fail fastest come first.
 TESTS := test-setup test-lint-and-unit
 LONG_TESTS := test-long-setup test-faults test-chaos test-soak-and-plugin test-ha test-load test-pages \
-	test-bench test-packages test-release test-matrix
+	test-rules-3 test-bench test-packages test-release test-matrix
 
 .DEFAULT_GOAL := help
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: demo
 demo: demo-setup ## Run PostgreSQL, replicas, the exporter, Prometheus and Alertmanager on this machine
@@ -142,6 +142,14 @@ test-release:
 test-pages:
 	@$(TIMED) $(GO) $(LONG) -p 1 -v -run '^Test(Pages|Long)' $(call folders_with,Pages|Long)
 
+# The engine is in a separate module, because it needs about 100 others. The linter runs go vet.
+PROMETHEUS_3 = tools/prometheus3
+
+test-rules-3: ## Run the tests of the alert rules on the engine of Prometheus 3
+	@tools/setup.sh go
+	@tools/timed.sh "$@ tests" $(GO) -C $(PROMETHEUS_3) test -vet=off -count=1 ./...
+	@tools/timed.sh "$@ lint" $(MAKE) --no-print-directory lint-rules-3
+
 # As in: make proof DSN=postgres://me@db.example/scratch PROOF_FLAGS=--handovers=100
 PROOF_FLAGS ?=
 
@@ -229,11 +237,12 @@ test-grafana: ## Check the dashboards on the Grafana server at GRAFANA_URL, and 
 	@$(GO) run ./internal/testing/testgrafana
 
 # Run a separate make for each part, because golangci-lint cannot run twice at the same time.
-.PHONY: lint lint-root lint-plugin lint-bench lint-release
+.PHONY: lint lint-root lint-plugin lint-bench lint-rules-3 lint-release
 lint: ## Check formatting and go.mod, and run go vet and golangci-lint
 	@$(MAKE) --no-print-directory lint-root
 	@$(MAKE) --no-print-directory lint-plugin
 	@$(MAKE) --no-print-directory lint-bench
+	@$(MAKE) --no-print-directory lint-rules-3
 	@$(MAKE) --no-print-directory lint-release
 
 lint-root: bin/golangci-lint
@@ -249,6 +258,10 @@ lint-plugin: bin/golangci-lint
 lint-bench: bin/golangci-lint
 	$(GO) -C $(BENCH) mod tidy -diff
 	cd $(BENCH) && ../bin/golangci-lint run ./...
+
+lint-rules-3: bin/golangci-lint
+	$(GO) -C $(PROMETHEUS_3) mod tidy -diff
+	cd $(PROMETHEUS_3) && ../../bin/golangci-lint run ./...
 
 # actionlint is in no go.mod, because it needs an older version of a module than our other tools do. Without the flags,
 # its findings depend on the programs that are installed.
