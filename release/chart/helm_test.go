@@ -25,7 +25,9 @@ func TestMain(m *testing.M) { pgtest.Main(m) }
 //
 //nolint:gochecknoglobals // asking Go for the path takes a second, so all tests share the answer
 var helmProgram = sync.OnceValues(func() (string, error) {
-	path, err := exec.Command("go", "tool", "-n", "helm").CombinedOutput()
+	command := exec.Command("go", "tool", "-n", "helm")
+	command.Stderr = os.Stderr // on a new machine, Go lists its downloads here
+	path, err := command.Output()
 	return strings.TrimSpace(string(path)), err
 })
 
