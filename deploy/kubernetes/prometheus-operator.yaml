@@ -12,6 +12,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: leader-exporter, app.kubernetes.io/instance: "leader-exporter"}
   endpoints:
     - port: http
+      interval: 30s
 
 ---
 # Source: leader-exporter/templates/prometheusrule.yaml

@@ -10,6 +10,8 @@ spec:
     matchLabels: {app: api}
   podMetricsEndpoints:
     - port: metrics
+      # The rules of the chart and of prometheus-operator.yaml need a scrape at least this often.
+      interval: 30s
       relabelings:
         # The alerts compare replicas and exporter. Set the same label in the exporter's configuration.
         - {targetLabel: deployment, replacement: api}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"gopkg.in/yaml.v3"
+
 	"github.com/plexsphere/leader-exporter/deploy/prometheus"
 	"github.com/plexsphere/leader-exporter/internal/testing/golden"
 )
@@ -46,5 +48,31 @@ func TestExampleConfigIsValid(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), promtool, "check", "config", "prometheus.yml").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), found) {
 		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// People copy the jobs into a configuration of their own, where the default interval is one minute.
+func TestEachJobScrapesAsOftenAsTheRulesExpect(t *testing.T) {
+	rules, err := os.ReadFile(prometheus.RuleFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	content, err := os.ReadFile("prometheus.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var config struct {
+		Jobs []struct {
+			Name     string `yaml:"job_name"`
+			Interval string `yaml:"scrape_interval"`
+		} `yaml:"scrape_configs"`
+	}
+	if err := yaml.Unmarshal(content, &config); err != nil || len(config.Jobs) == 0 {
+		t.Fatalf("no jobs: %v", err)
+	}
+	for _, job := range config.Jobs {
+		if !strings.Contains(string(rules), "--scrape-interval="+job.Interval+" ") {
+			t.Errorf("job %s has the interval %q, but the rules were generated for another", job.Name, job.Interval)
+		}
 	}
 }

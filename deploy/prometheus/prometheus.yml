@@ -14,8 +14,10 @@ alerting:
 # Both jobs need the same label deployment. The rules use it to compare the replicas with the lock holder.
 scrape_configs:
   - job_name: plexsphere
+    scrape_interval: 15s
     static_configs:
       - {targets: ["api-1:9090", "api-2:9090", "api-3:9090"], labels: {deployment: prod}}
   - job_name: leader-exporter
+    scrape_interval: 15s
     static_configs:
       - {targets: ["leader-exporter:18861"], labels: {deployment: prod}}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"regexp"
 	"testing"
 	"time"
 
@@ -105,5 +106,35 @@ func TestReferenceDeploymentFitsTheElector(t *testing.T) {
 	}
 	if port := pod.Containers[0].Ports[0].Name; port != *monitor.PodMetricsEndpoints[0].Port {
 		t.Errorf("the PodMonitor scrapes port %s, but the pods have port %s", *monitor.PodMetricsEndpoints[0].Port, port)
+	}
+}
+
+// The rules miss two leaders if Prometheus scrapes less often than they expect. Its own default is one minute.
+func TestMonitorsScrapeAsOftenAsTheRulesExpect(t *testing.T) {
+	t.Parallel()
+	rules, err := os.ReadFile(chart + "/files/background-leader.rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	expected := monitoring.Duration(regexp.MustCompile(`--scrape-interval=(\w+)`).FindSubmatch(rules)[1])
+	replicas, err := os.ReadFile(manifests + "replicas.podmonitor.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pods := find[*monitoring.PodMonitor](t, decode(t, string(replicas)))
+	if got := pods.Spec.PodMetricsEndpoints[0].Interval; got != expected {
+		t.Errorf("the PodMonitor has the interval %q, want %q", got, expected)
+	}
+	for value, want := range map[string]monitoring.Duration{
+		"enabled=true":               expected,
+		"endpoint=null":              expected,
+		"endpoint.scheme=https":      expected,
+		"endpoint.interval=15s":      "15s",
+		"endpoint.scrapeTimeout=45s": "", // the operator refuses a timeout that is longer than the interval
+	} {
+		objects := decode(t, render(t, "--set=serviceMonitor.enabled=true,serviceMonitor."+value))
+		if got := find[*monitoring.ServiceMonitor](t, objects).Spec.Endpoints[0].Interval; got != want {
+			t.Errorf("with %s, the ServiceMonitor has the interval %q, want %q", value, got, want)
+		}
 	}
 }

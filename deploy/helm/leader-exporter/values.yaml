@@ -44,7 +44,9 @@ pod: {}
 serviceMonitor:
   enabled: false
   labels: {release: kube-prometheus-stack}
-  endpoint: {} # more fields of the endpoint, such as scheme, tlsConfig and basicAuth
+  # More fields of the endpoint, such as scheme, tlsConfig and basicAuth. The default interval is 30s, the longest that
+  # the rules allow. If you set scrapeTimeout, also set interval, or that of your Prometheus applies.
+  endpoint: {}
 
 # The alert rules, for replicas with a check interval of 5s and for scrapes and evaluations every 30s or more often.
 # They need the metrics of your replicas too. Prometheus ignores the rules unless its ruleSelector matches these labels.
