@@ -8,18 +8,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
 // terms requests the terms that the query selects.
-func (e *exporter) terms(t *testing.T, query string) []web.Term {
+func (e *exporter) terms(t *testing.T, query string) []status.Term {
 	t.Helper()
 	body, err := get(t.Context(), e.url+"/api/v1/terms"+query)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var response web.TermsResponse
+	var response status.TermsResponse
 	if err := json.Unmarshal([]byte(body), &response); err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/targets"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
 )
 
 // check polls each target once, prints the state of all locks, and returns the exit code for the worst one.
@@ -47,13 +47,13 @@ func (p *program) pastTerms() *history.Store {
 }
 
 // exitCode returns the exit code for the state of a lock.
-func exitCode(lock web.Lock) int {
+func exitCode(lock status.Lock) int {
 	switch {
-	case lock.State == web.Unheld, lock.Doubt != "":
+	case lock.State == status.Unheld, lock.Doubt != "":
 		return exitNoLeader
-	case lock.State == web.Held:
+	case lock.State == status.Held:
 		return exitOK
-	case lock.State == web.Multiple:
+	case lock.State == status.Multiple:
 		return exitMultiple
 	default:
 		return exitFailed

@@ -91,8 +91,8 @@ func freeAddress(tb testing.TB) string {
 	return address
 }
 
-// status sends a request with an Accept header, and returns the status code.
-func status(tb testing.TB, method, url, accept string) int {
+// statusOf sends a request with an Accept header, and returns the status code.
+func statusOf(tb testing.TB, method, url, accept string) int {
 	tb.Helper()
 	req, err := http.NewRequestWithContext(tb.Context(), method, url, nil)
 	if err != nil {

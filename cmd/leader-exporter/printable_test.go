@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
@@ -81,7 +82,7 @@ func TestNamesCannotControlTheTerminal(t *testing.T) {
 	_, row, _ := strings.Cut(table, "\n")
 	requireHarmless(t, row, 1, harmless)
 	_, text, _ := command(t, "check", "--output=json")
-	var lock web.Lock
+	var lock status.Lock
 	err := json.Unmarshal([]byte(text), &lock)
 	if err != nil || lock.Datname != hostileName || *lock.Holder.Usename != hostileName {
 		t.Errorf("%v, or not the names:\n%s", err, text)

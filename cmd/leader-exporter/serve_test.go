@@ -165,15 +165,15 @@ func TestMetricsSupportOpenMetrics(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
 	e := startExporter(t)
 	for path, want := range map[string]int{"/nothing": 404, "/debug/pprof/": 404} {
-		if got := status(t, "GET", e.url+path, ""); got != want {
+		if got := statusOf(t, "GET", e.url+path, ""); got != want {
 			t.Errorf("GET %s = %d, want %d", path, got, want)
 		}
 	}
-	if got := status(t, "POST", e.url+"/metrics", ""); got != 405 {
+	if got := statusOf(t, "POST", e.url+"/metrics", ""); got != 405 {
 		t.Errorf("POST /metrics = %d, want 405", got)
 	}
 	e.awaitMetrics(t, []string{`leader_lock_up{target="default"} 1`})
-	if got := status(t, "GET", e.url+"/metrics", "application/openmetrics-text; version=1.0.0"); got != 200 {
+	if got := statusOf(t, "GET", e.url+"/metrics", "application/openmetrics-text; version=1.0.0"); got != 200 {
 		t.Errorf("OpenMetrics: %d, want 200", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
 )
 
@@ -75,9 +76,9 @@ func (o termsOptions) reader(ctx context.Context, file string) (console.ReadTerm
 		if err != nil {
 			return nil, fmt.Errorf("--history.path=%s: %w", file, err)
 		}
-		return func(q history.Query) (web.TermsResponse, error) {
+		return func(q history.Query) (status.TermsResponse, error) {
 			page, err := store.Terms(q)
-			return web.NewTermsResponse(page, nil), err // a file does not tell which terms are ongoing
+			return status.NewTermsResponse(page, nil), err // a file does not tell which terms are ongoing
 		}, nil
 	}
 	exporter, err := o.address()
@@ -90,7 +91,7 @@ func (o termsOptions) reader(ctx context.Context, file string) (console.ReadTerm
 			return nil, fmt.Errorf("--http.config.file=%s: %w", o.httpConfig, err)
 		}
 	}
-	return func(q history.Query) (web.TermsResponse, error) {
+	return func(q history.Query) (status.TermsResponse, error) {
 		response, err := web.ReadTerms(ctx, client, exporter, q)
 		if err != nil {
 			return response, fmt.Errorf("--url=%s: %w", exporter.Redacted(), err)

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 // ChangePrinter prints a line for each change in the state of a lock. Goroutines may share it.
@@ -39,7 +39,7 @@ func NewChangePrinter(w io.Writer, format string) *ChangePrinter {
 }
 
 // Print receives the state of all locks of a target after a poll. It prints the locks that changed since the last call.
-func (c *ChangePrinter) Print(at time.Time, target string, locks []web.Lock) error {
+func (c *ChangePrinter) Print(at time.Time, target string, locks []status.Lock) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at = at.UTC()

@@ -8,18 +8,18 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // printed returns a function that passes the locks of the target "one" to a ChangePrinter. It returns the output
 // without the times.
-func printed(t *testing.T) func(locks ...web.Lock) string {
+func printed(t *testing.T) func(locks ...status.Lock) string {
 	t.Helper()
 	var lines strings.Builder
 	changes := console.NewChangePrinter(&lines, "text")
-	return func(locks ...web.Lock) string {
+	return func(locks ...status.Lock) string {
 		t.Helper()
 		lines.Reset()
 		if err := changes.Print(time.Now(), "one", locks); err != nil {
@@ -32,7 +32,7 @@ func printed(t *testing.T) func(locks ...web.Lock) string {
 // After an outage, the output names the holder again, even if it is the same. A lock in a dropped database is unknown,
 // not unheld.
 func TestChangesRepeatTheHolderAfterAnOutage(t *testing.T) {
-	target := web.Target{Name: "one", Locks: []lockwatch.Lock{
+	target := status.Target{Name: "one", Locks: []lockwatch.Lock{
 		{Name: "leader", Key: lockkey.BackgroundLeader(), Databases: []string{"a", "b"}},
 	}}
 	term := &lockwatch.Term{Holder: lockwatch.Holder{PID: 7, Visible: true}}
@@ -73,16 +73,16 @@ func TestChangesIgnoreAges(t *testing.T) {
 	show := printed(t)
 	for _, step := range []struct {
 		name   string
-		state  web.State
-		holder *web.Holder
+		state  status.State
+		holder *status.Holder
 		lines  int
 	}{
-		{"the first time", web.Held, &web.Holder{PID: 7, HeartbeatAgeSeconds: &age}, 1},
-		{"an older heartbeat", web.Held, &web.Holder{PID: 7, HeartbeatAgeSeconds: &older}, 0},
-		{"another holder", web.Held, &web.Holder{PID: 8}, 1},
-		{"no holder", web.Unheld, nil, 1},
+		{"the first time", status.Held, &status.Holder{PID: 7, HeartbeatAgeSeconds: &age}, 1},
+		{"an older heartbeat", status.Held, &status.Holder{PID: 7, HeartbeatAgeSeconds: &older}, 0},
+		{"another holder", status.Held, &status.Holder{PID: 8}, 1},
+		{"no holder", status.Unheld, nil, 1},
 	} {
-		lock := web.Lock{Target: "one", Lock: "leader", Datname: "db", State: step.state, Holder: step.holder}
+		lock := status.Lock{Target: "one", Lock: "leader", Datname: "db", State: step.state, Holder: step.holder}
 		if got := show(lock); strings.Count(got, "\n") != step.lines {
 			t.Errorf("%s: printed %q, want %d lines", step.name, got, step.lines)
 		}
@@ -91,21 +91,23 @@ func TestChangesIgnoreAges(t *testing.T) {
 
 // While the target is down, its databases do not count as dropped.
 func TestChangesReportRemovedDatabases(t *testing.T) {
-	in := func(lock, datname string) web.Lock { return web.Lock{Target: "one", Lock: lock, Datname: datname} }
+	in := func(lock, datname string) status.Lock {
+		return status.Lock{Target: "one", Lock: lock, Datname: datname}
+	}
 	ax, ay, bx := in("a", "x"), in("a", "y"), in("b", "x")
-	unknown := func(lock string) web.Lock {
-		return web.Lock{Target: "one", Lock: lock, State: web.Unknown, Error: "refused"}
+	unknown := func(lock string) status.Lock {
+		return status.Lock{Target: "one", Lock: lock, State: status.Unknown, Error: "refused"}
 	}
 	show := printed(t)
 	for _, step := range []struct {
 		name  string
-		locks []web.Lock
+		locks []status.Lock
 		want  string
 	}{
-		{"the first time", []web.Lock{ax, ay, bx}, "a x: held by nobody, a y: held by nobody, b x: held by nobody"},
-		{"an outage", []web.Lock{unknown("a"), unknown("b")}, "a: unknown: refused, b: unknown: refused"},
-		{"still an outage", []web.Lock{unknown("a"), unknown("b")}, ""},
-		{"one gone", []web.Lock{ax, bx}, "a x: held by nobody, b x: held by nobody, a y: no longer watched"},
+		{"the first time", []status.Lock{ax, ay, bx}, "a x: held by nobody, a y: held by nobody, b x: held by nobody"},
+		{"an outage", []status.Lock{unknown("a"), unknown("b")}, "a: unknown: refused, b: unknown: refused"},
+		{"still an outage", []status.Lock{unknown("a"), unknown("b")}, ""},
+		{"one gone", []status.Lock{ax, bx}, "a x: held by nobody, b x: held by nobody, a y: no longer watched"},
 		{"all gone", nil, "a x: no longer watched, b x: no longer watched"},
 		{"still gone", nil, ""},
 	} {
@@ -124,11 +126,11 @@ func TestChangesInJSON(t *testing.T) {
 	var lines strings.Builder
 	changes := console.NewChangePrinter(&lines, "json")
 	at := time.Date(2026, 12, 2, 15, 4, 5, 0, time.UTC)
-	lock := web.Lock{Target: "one", Datname: "b", Lock: "leader", Key: "-7", State: "held"}
+	lock := status.Lock{Target: "one", Datname: "b", Lock: "leader", Key: "-7", State: "held"}
 	for _, poll := range []struct {
 		target string
-		locks  []web.Lock
-	}{{"one", []web.Lock{lock}}, {"two", nil}, {"one", nil}} {
+		locks  []status.Lock
+	}{{"one", []status.Lock{lock}}, {"two", nil}, {"one", nil}} {
 		if err := changes.Print(at, poll.target, poll.locks); err != nil {
 			t.Fatal(err)
 		}

@@ -8,11 +8,11 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 // PrintLocks prints the state of locks: as JSON objects if format is json, otherwise as a table.
-func PrintLocks(w io.Writer, format string, locks []web.Lock) error {
+func PrintLocks(w io.Writer, format string, locks []status.Lock) error {
 	if format == "json" {
 		encoder := json.NewEncoder(Writer{w})
 		encoder.SetIndent("", "  ")
@@ -33,8 +33,8 @@ func PrintLocks(w io.Writer, format string, locks []web.Lock) error {
 }
 
 // printLock prints a row of the table.
-func printLock(table io.Writer, lock web.Lock) {
-	var holder web.Holder
+func printLock(table io.Writer, lock status.Lock) {
+	var holder status.Holder
 	start, age := "-", "-"
 	if lock.Holder != nil {
 		holder = *lock.Holder

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 // ReadTerms returns one page of terms.
-type ReadTerms func(history.Query) (web.TermsResponse, error)
+type ReadTerms func(history.Query) (status.TermsResponse, error)
 
 // PrintTerms prints the terms that match the query: as lines of JSON if format is json, otherwise as a table. It reads
 // one page after the other. Without a Limit, it prints all terms.
@@ -26,7 +26,7 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 	}
 	left := cmp.Or(q.Limit, math.MaxInt)
 	for more := true; more; more = q.Cursor != "" && left > 0 {
-		q.Limit = min(left, web.MaxTerms)
+		q.Limit = min(left, status.MaxTerms)
 		page, err := read(q)
 		if err != nil {
 			return err
@@ -48,7 +48,7 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 }
 
 // printTerm prints a row of the table.
-func printTerm(table io.Writer, t web.Term) {
+func printTerm(table io.Writer, t status.Term) {
 	const layout = "2006-01-02T15:04:05.000Z"
 	end, lasted := "unknown", t.LastSeen.Sub(t.Start)
 	switch {

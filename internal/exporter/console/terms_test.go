@@ -7,13 +7,13 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {
 	const all = 2500
-	read := func(q history.Query) (page web.TermsResponse, err error) {
-		if q.Limit > web.MaxTerms {
+	read := func(q history.Query) (page status.TermsResponse, err error) {
+		if q.Limit > status.MaxTerms {
 			t.Errorf("a page of %d terms, which the exporter refuses", q.Limit)
 		}
 		begin, _ := strconv.Atoi(q.Cursor)
@@ -21,7 +21,7 @@ func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {
 		if end < all {
 			page.Next = strconv.Itoa(end)
 		}
-		page.Terms = make([]web.Term, end-begin)
+		page.Terms = make([]status.Term, end-begin)
 		return page, nil
 	}
 	for limit, want := range map[int]int{0: all, 1500: 1500, 3: 3} {

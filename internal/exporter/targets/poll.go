@@ -9,20 +9,20 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // Poll polls each target in the file once, and returns the state of all locks. terms are those of the past.
-func Poll(ctx context.Context, cfg Config, file config.Config, terms *history.Store) []web.Lock {
+func Poll(ctx context.Context, cfg Config, file config.Config, terms *history.Store) []status.Lock {
 	all := cfg.targets(file)
-	found := make([][]web.Lock, len(all))
+	found := make([][]status.Lock, len(all))
 	var polling sync.WaitGroup
 	for i, t := range all {
 		polling.Go(func() {
 			watcher := t.newWatcher(ctx, lockwatch.Config{Logger: slog.New(slog.DiscardHandler)})
 			snapshot, _ := watcher.Poll(ctx) // the snapshot contains the error
-			found[i] = t.webTarget(terms).LockStates(snapshot)
+			found[i] = t.statusTarget(terms).LockStates(snapshot)
 		})
 	}
 	polling.Wait()
@@ -33,14 +33,14 @@ func Poll(ctx context.Context, cfg Config, file config.Config, terms *history.St
 // It returns the first error of show. terms are those of the past.
 func Watch(
 	ctx context.Context, cfg Config, file config.Config, terms *history.Store,
-	show func(at time.Time, target string, locks []web.Lock) error,
+	show func(at time.Time, target string, locks []status.Lock) error,
 ) error {
 	watching, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var polling sync.WaitGroup
 	for _, t := range cfg.targets(file) {
 		onSnapshot := func(s lockwatch.Snapshot) {
-			if err := show(s.At, t.Name, t.webTarget(terms).LockStates(s)); err != nil {
+			if err := show(s.At, t.Name, t.statusTarget(terms).LockStates(s)); err != nil {
 				cancel(err)
 			}
 		}

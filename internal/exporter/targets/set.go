@@ -15,7 +15,7 @@ import (
 	"github.com/plexsphere/leader-exporter/collector"
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -25,7 +25,7 @@ type Set struct {
 	history *history.Store
 	logger  *slog.Logger
 
-	targets         atomic.Pointer[[]web.Target] // sorted by name
+	targets         atomic.Pointer[[]status.Target] // sorted by name
 	metrics         atomic.Pointer[collector.Collector]
 	reloadSucceeded prometheus.Gauge
 	reloadedAt      prometheus.Gauge
@@ -146,11 +146,11 @@ func stop(watchers map[string]*runningTarget) {
 
 // publish updates the results of Targets and Collect.
 func (s *Set) publish() {
-	targets := []web.Target{}
+	targets := []status.Target{}
 	var collected []collector.Target
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
 		r := s.running[name]
-		t := r.target.webTarget(s.history)
+		t := r.target.statusTarget(s.history)
 		t.Snapshot = r.watcher.Snapshot
 		targets = append(targets, t)
 		collected = append(collected, collector.Target{Name: t.Name, Labels: t.Labels, Source: r.watcher})
@@ -160,7 +160,7 @@ func (s *Set) publish() {
 }
 
 // Targets returns the current targets, sorted by name.
-func (s *Set) Targets() []web.Target { return *s.targets.Load() }
+func (s *Set) Targets() []status.Target { return *s.targets.Load() }
 
 // Describe implements [prometheus.Collector]. It sends no descriptors, because a reload can change the labels.
 func (s *Set) Describe(chan<- *prometheus.Desc) {}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/lockwatch"
@@ -193,28 +193,28 @@ func TestMissingLeaderInOneOfAllDatabasesStaysVisible(t *testing.T) {
 	file := "targets: [{name: one, dsn: '" + led.DSN + "', labels: {version: %s}, " +
 		"locks: [{election: '', databases: ['*']}]}]\n"
 	s, change := newTestSet(t, "", fmt.Sprintf(file, "a"), func() {})
-	await := func(want web.State) {
+	await := func(want status.State) {
 		t.Helper()
 		pgtest.Eventually(t, patience, "the lock is "+string(want), func() (bool, string) {
 			target := s.Targets()[0]
 			locks := target.LockStates(target.Snapshot())
-			return slices.ContainsFunc(locks, func(l web.Lock) bool { return l.Datname == lost.Name && l.State == want }),
+			return slices.ContainsFunc(locks, func(l status.Lock) bool { return l.Datname == lost.Name && l.State == want }),
 				fmt.Sprint(locks)
 		})
 	}
-	await(web.Held)
+	await(status.Held)
 	if err := leader.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	await(web.Unheld)
+	await(status.Unheld)
 	change(fmt.Sprintf(file, "b")) // starts a new watcher, as a restart of the exporter does
-	await(web.Unheld)
+	await(status.Unheld)
 	loaded, err := config.Load(s.cfg.File)
 	if err != nil {
 		t.Fatal(err)
 	}
 	locks := Poll(t.Context(), s.cfg, loaded, s.history)
-	if !slices.ContainsFunc(locks, func(l web.Lock) bool { return l.Datname == lost.Name }) {
+	if !slices.ContainsFunc(locks, func(l status.Lock) bool { return l.Datname == lost.Name }) {
 		t.Errorf("check omits the database: %+v", locks)
 	}
 }

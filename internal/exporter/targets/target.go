@@ -9,7 +9,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -54,9 +54,9 @@ func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch
 	return w
 }
 
-// webTarget returns the target for package web, without its snapshots.
-func (t target) webTarget(terms *history.Store) web.Target {
-	return web.Target{
+// statusTarget returns the target for package status, without its snapshots.
+func (t target) statusTarget(terms *history.Store) status.Target {
+	return status.Target{
 		Name: t.Name, Labels: t.Labels, Locks: t.Locks,
 		WasHeld: func(datname, lock string) bool { return terms.WasHeld(t.Name, datname, lock) },
 	}

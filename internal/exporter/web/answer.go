@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -30,7 +31,7 @@ func (t tone) String() string { return [...]string{"bad", "unsure", "good"}[t] }
 const inexact = 10 * time.Second
 
 // newAnswer returns the answer for a lock. terms are its newest terms, newest first.
-func newAnswer(lock Lock, s lockwatch.Snapshot, terms []Term, now time.Time) answer {
+func newAnswer(lock status.Lock, s lockwatch.Snapshot, terms []Term, now time.Time) answer {
 	var current, last *Term // last is the newest term that has ended
 	for i := 0; i < len(terms) && last == nil; i++ {
 		if terms[i].Ongoing {
@@ -40,7 +41,7 @@ func newAnswer(lock Lock, s lockwatch.Snapshot, terms []Term, now time.Time) ans
 		}
 	}
 	switch {
-	case lock.State == Unknown:
+	case lock.State == status.Unknown:
 		a := answer{Tone: toneUnsure, Who: "Unknown who leads"}
 		if s.Err != nil && !s.LastSuccess.IsZero() {
 			a.When = ", for " + age(now, s.LastSuccess)
@@ -49,12 +50,12 @@ func newAnswer(lock Lock, s lockwatch.Snapshot, terms []Term, now time.Time) ans
 			last = current
 		}
 		return a.withLast(last)
-	case lock.Doubt == Silent:
-		silence := duration(deref(lock.Holder.HeartbeatAgeSeconds))
+	case lock.Doubt == status.Silent:
+		silence := status.Duration(deref(lock.Holder.HeartbeatAgeSeconds))
 		return answer{Tone: toneBad, Who: "Nobody leads", When: ", for " + silence}.withLast(current)
-	case lock.State == Held && (lock.Doubt == "" || lock.Doubt == Unexpected):
+	case lock.State == status.Held && (lock.Doubt == "" || lock.Doubt == status.Unexpected):
 		a := answer{Tone: toneGood, Who: lock.Holder.Name() + " leads"}
-		if lock.Doubt == Unexpected {
+		if lock.Doubt == status.Unexpected {
 			a.Tone = toneUnsure
 		}
 		if start := lock.Holder.TermStart; start != nil {
@@ -70,7 +71,7 @@ func newAnswer(lock Lock, s lockwatch.Snapshot, terms []Term, now time.Time) ans
 	case current != nil:
 		a.When = ", for " + atLeast(false) + age(now, current.Start)
 	default:
-		a.When = ", for " + atLeast(false) + duration(unheld(lock, s).Seconds())
+		a.When = ", for " + atLeast(false) + status.Duration(unheld(lock, s).Seconds())
 	}
 	return a.withLast(last)
 }
@@ -78,7 +79,7 @@ func newAnswer(lock Lock, s lockwatch.Snapshot, terms []Term, now time.Time) ans
 // withLast adds who led last, if that is known.
 func (a answer) withLast(last *Term) answer {
 	if last != nil {
-		a.When += "; last: " + shortName(last.ApplicationName, last.PID)
+		a.When += "; last: " + last.Name()
 	}
 	return a
 }
@@ -91,10 +92,10 @@ func atLeast(isExact bool) string {
 }
 
 // age formats the time since then.
-func age(now, then time.Time) string { return duration(now.Sub(then).Seconds()) }
+func age(now, then time.Time) string { return status.Duration(now.Sub(then).Seconds()) }
 
 // unheld returns how long the polls have seen the lock free.
-func unheld(lock Lock, s lockwatch.Snapshot) time.Duration {
+func unheld(lock status.Lock, s lockwatch.Snapshot) time.Duration {
 	for _, state := range s.Locks {
 		if state.Lock == lock.Lock && state.Datname == lock.Datname {
 			return state.Unheld

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 const (
@@ -21,9 +22,17 @@ const (
 	maxTermBytes = 4 << 10
 )
 
-// ReadTerms requests one page of terms from a running exporter. q.Limit must be from 1 to [MaxTerms]. A malicious
-// server can neither return more terms nor block ReadTerms for more than 10 seconds, but it can choose the text of the
-// error.
+// The types that [ReadTerms] returns.
+type (
+	// TermsResponse is the response of /api/v1/terms.
+	TermsResponse = status.TermsResponse
+	// Term is one of its terms.
+	Term = status.Term
+)
+
+// ReadTerms requests one page of terms from a running exporter. q.Limit must be from 1 to [status.MaxTerms]. A
+// malicious server can neither return more terms nor block ReadTerms for more than 10 seconds, but it can choose the
+// text of the error.
 func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q history.Query) (TermsResponse, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, clientTimeout, fmt.Errorf("no answer within %v", clientTimeout))
 	defer cancel()
@@ -69,7 +78,7 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		return TermsResponse{}, fmt.Errorf("%s: %s", response.Status, cmp.Or(problem.Error, hint))
 	}
 	var page struct {
-		Terms [MaxTerms]*Term // the decoder ignores further elements of an array, but would let a slice grow
+		Terms [status.MaxTerms]*Term // the decoder ignores further elements of an array, but would let a slice grow
 		Next  string
 	}
 	if err := decoder.Decode(&page); err != nil {

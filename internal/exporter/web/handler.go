@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 //go:embed openapi.yaml
@@ -36,24 +37,8 @@ func notFound(w http.ResponseWriter, r *http.Request) {
 
 // LocksResponse is the response of /api/v1/locks.
 type LocksResponse struct {
-	Locks   []Lock        `json:"locks"`
-	Targets []TargetState `json:"targets"`
-}
-
-// TargetState describes a target.
-type TargetState struct {
-	Target string            `json:"target"`
-	Labels map[string]string `json:"labels,omitempty"`
-	Up     bool              `json:"up"` // the last poll succeeded and is recent
-	Error  string            `json:"error,omitempty"`
-	At     *time.Time        `json:"at,omitempty"` // end of the last poll, by the exporter's clock
-	// end of the last successful poll, by the exporter's clock
-	LastSuccess *time.Time `json:"last_success,omitempty"`
-	// at the last successful poll; nil before the first
-	InRecovery *bool `json:"in_recovery,omitempty"`
-	// number of rows in pg_locks at the last successful poll
-	ServerLocks         *int64  `json:"server_locks,omitempty"`
-	PollIntervalSeconds float64 `json:"poll_interval_seconds"`
+	Locks   []status.Lock        `json:"locks"`
+	Targets []status.TargetState `json:"targets"`
 }
 
 func (h *handler) locks(w http.ResponseWriter, r *http.Request) {
@@ -62,20 +47,13 @@ func (h *handler) locks(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err)
 		return
 	}
-	response := LocksResponse{Locks: []Lock{}, Targets: []TargetState{}}
+	response := LocksResponse{Locks: []status.Lock{}, Targets: []status.TargetState{}}
 	for _, target := range h.cfg.Targets() {
 		if !matches(names.Get("target"), target.Name) {
 			continue
 		}
 		s := target.Snapshot()
-		state := TargetState{
-			Target: target.Name, Labels: target.Labels, Up: s.Err == nil, Error: errorText(s.Err), At: optionalTime(s.At),
-			LastSuccess: optionalTime(s.LastSuccess), PollIntervalSeconds: s.Interval.Seconds(),
-		}
-		if !s.LastSuccess.IsZero() {
-			state.InRecovery, state.ServerLocks = &s.InRecovery, &s.ServerLocks
-		}
-		response.Targets = append(response.Targets, state)
+		response.Targets = append(response.Targets, target.State(s))
 		for _, lock := range target.LockStates(s) {
 			if matches(names.Get("datname"), lock.Datname) && matches(names.Get("lock"), lock.Lock) {
 				response.Locks = append(response.Locks, lock)
@@ -83,15 +61,6 @@ func (h *handler) locks(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	writeJSON(w, response)
-}
-
-// MaxTerms is the maximum number of terms in a response.
-const MaxTerms = 1000
-
-// TermsResponse is the response of /api/v1/terms.
-type TermsResponse struct {
-	Terms []Term `json:"terms"`          // newest first
-	Next  string `json:"next,omitempty"` // cursor of the next page; empty on the last page
 }
 
 func (h *handler) terms(w http.ResponseWriter, r *http.Request) {
@@ -113,7 +82,7 @@ func (h *handler) terms(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusInternalServerError, errors.New("cannot read the history, see the log"))
 		return
 	}
-	writeJSON(w, NewTermsResponse(page, h.cfg.Targets()))
+	writeJSON(w, status.NewTermsResponse(page, h.cfg.Targets()))
 }
 
 // termsQuery parses the parameters of /api/v1/terms.
@@ -135,8 +104,9 @@ func termsQuery(raw string) (history.Query, error) {
 		}
 	}
 	if text := values.Get("limit"); text != "" {
-		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > MaxTerms {
-			problems = append(problems, fmt.Errorf("parameter limit: %.40q is not an integer from 1 to %d", text, MaxTerms))
+		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > status.MaxTerms {
+			problems = append(problems, fmt.Errorf("parameter limit: %.40q is not an integer from 1 to %d",
+				text, status.MaxTerms))
 		}
 	}
 	return q, errors.Join(problems...)
@@ -185,8 +155,8 @@ type Problem struct {
 	Error string `json:"error"`
 }
 
-func writeError(w http.ResponseWriter, status int, err error) {
+func writeError(w http.ResponseWriter, code int, err error) {
 	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
+	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(Problem{Error: strings.ReplaceAll(err.Error(), "\n", "; ")})
 }

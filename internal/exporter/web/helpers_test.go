@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
@@ -32,7 +33,7 @@ func (s *source) Snapshot() lockwatch.Snapshot {
 // rig is a handler with targets whose state the test sets.
 type rig struct {
 	store   *history.Store
-	targets []web.Target
+	targets []status.Target
 	sources map[string]*source // by target
 	handler http.Handler
 }
@@ -49,13 +50,13 @@ func newRig(t *testing.T, targets ...string) *rig {
 	notPolled := lockwatch.Snapshot{Err: errors.New("the target was not polled yet")}
 	for _, name := range targets {
 		r.sources[name] = &source{snapshot: notPolled}
-		r.targets = append(r.targets, web.Target{
+		r.targets = append(r.targets, status.Target{
 			Name: name, Labels: map[string]string{"deployment": name}, Snapshot: r.sources[name].Snapshot,
 			Locks: []lockwatch.Lock{{Name: "leader", Key: lockkey.BackgroundLeader()}},
 		})
 	}
 	r.handler = web.New(web.Config{
-		Targets: func() []web.Target { return r.targets }, Metrics: prometheus.NewRegistry(), History: store,
+		Targets: func() []status.Target { return r.targets }, Metrics: prometheus.NewRegistry(), History: store,
 		Version: "1.2.3", Logger: slog.New(slog.DiscardHandler),
 	})
 	return r

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
 	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
 )
@@ -29,7 +30,7 @@ func (brokenHistory) Err() error { return nil }
 func TestOnlyTheLogSaysWhyTheHistoryCannotBeRead(t *testing.T) {
 	logs := &logtest.Lines{}
 	handler := web.New(web.Config{
-		Targets: func() []web.Target { return nil }, Metrics: prometheus.NewRegistry(), History: brokenHistory{},
+		Targets: func() []status.Target { return nil }, Metrics: prometheus.NewRegistry(), History: brokenHistory{},
 		Logger: slog.New(logs),
 	})
 	got := httptest.NewRecorder()

@@ -15,6 +15,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers/gorillamux"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
 )
 
@@ -103,12 +104,12 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 		schema *openapi3.Schema
 		value  any
 	}{
-		"locks": {response("/api/v1/locks"), web.LocksResponse{}}, "terms": {response("/api/v1/terms"), web.TermsResponse{}},
-		"Lock": {schema("Lock"), web.Lock{}}, "Holder": {schema("Holder"), web.Holder{}}, "Target": {
+		"locks": {response("/api/v1/locks"), web.LocksResponse{}}, "terms": {response("/api/v1/terms"), status.TermsResponse{}},
+		"Lock": {schema("Lock"), status.Lock{}}, "Holder": {schema("Holder"), status.Holder{}}, "Target": {
 			schema("Target"),
-			web.TargetState{},
+			status.TargetState{},
 		},
-		"Term": {schema("Term"), web.Term{}}, "Problem": {schema("Problem"), web.Problem{}},
+		"Term": {schema("Term"), status.Term{}}, "Problem": {schema("Problem"), web.Problem{}},
 	} {
 		var properties, required []string
 		for field := range reflect.TypeOf(tc.value).Fields() {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -49,7 +50,7 @@ type page struct {
 
 // lockRow is a lock on the page.
 type lockRow struct {
-	Lock
+	status.Lock
 	Answer    answer
 	Terms     []Term // newest first, at most tableTerms
 	Bars      []bar  // terms on the timeline, which shows the newest if there are too many
@@ -108,7 +109,7 @@ func (h *handler) page(r *http.Request, span time.Duration) *page {
 	if err := h.cfg.History.Err(); err != nil {
 		p.Error = "New terms are kept in memory only, because the history file cannot be used: " + err.Error()
 	}
-	present := currentTerms(targets)
+	present := status.CurrentTerms(targets)
 	for i := range p.Locks {
 		row := &p.Locks[i]
 		terms, err := h.cfg.History.Terms(history.Query{
@@ -119,7 +120,7 @@ func (h *handler) page(r *http.Request, span time.Duration) *page {
 			h.cfg.Logger.ErrorContext(r.Context(), "cannot read the history", slog.Any("error", err))
 			p.Error = "cannot read the history, see the log"
 		}
-		row.addTerms(present.newTerms(terms), now, span)
+		row.addTerms(present.Convert(terms), now, span)
 		row.Truncated = row.Truncated && terms.Next != ""
 	}
 	slices.SortStableFunc(p.Locks, func(a, b lockRow) int { return cmp.Compare(a.Answer.Tone, b.Answer.Tone) })
@@ -143,7 +144,7 @@ func (l *lockRow) addTerms(terms []Term, now time.Time, span time.Duration) {
 		from, to := at(t.Start), at(t.LastSeen)
 		l.Bars = append(l.Bars, bar{
 			X: from, Width: max(to-from, 1),
-			Title: fmt.Sprintf("%s, %s to %s", shortName(t.ApplicationName, t.PID), formatTime(t.Start), termEnd(t)),
+			Title: fmt.Sprintf("%s, %s to %s", t.Name(), formatTime(t.Start), termEnd(t)),
 		})
 	}
 }

@@ -15,12 +15,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 // Config configures the handler that [New] returns. Goroutines share its fields.
 type Config struct {
-	Targets func() []Target      // the current targets, in the order in which the page shows them
-	Metrics prometheus.Collector // metrics of the targets
+	Targets func() []status.Target // the current targets, in the order in which the page shows them
+	Metrics prometheus.Collector   // metrics of the targets
 	History History
 	Reload  func(context.Context) error // reloads the configuration; nil if clients may not do that
 	Pprof   bool                        // serve profiles of this process

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -135,7 +135,7 @@ func TestPreparedTransactionHasAWayOut(t *testing.T) {
 
 func TestUnknownLocksHaveAReason(t *testing.T) {
 	now := time.Now()
-	target := web.Target{Name: "one", Locks: []lockwatch.Lock{{Name: "leader", Databases: []string{"db", "gone"}}}}
+	target := status.Target{Name: "one", Locks: []lockwatch.Lock{{Name: "leader", Databases: []string{"db", "gone"}}}}
 	for want, change := range map[string]func(*lockwatch.Snapshot){
 		"held  | unknown database not found: gone": func(*lockwatch.Snapshot) {},
 		"unknown the holder is gone, and the next one is not known yet | unknown database not found: gone": func(
@@ -153,7 +153,7 @@ func TestUnknownLocksHaveAReason(t *testing.T) {
 		var got []string
 		for _, lock := range target.LockStates(s) {
 			got = append(got, string(lock.State)+" "+lock.Error)
-			if lock.State == web.Unknown && (lock.Holder != nil || lock.Holders != nil) {
+			if lock.State == status.Unknown && (lock.Holder != nil || lock.Holders != nil) {
 				t.Errorf("%s: holder %v", lock.Error, lock.Holder)
 			}
 		}

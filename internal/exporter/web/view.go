@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"html"
 	"strings"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 // The page is written without html/template: that package calls methods by name, so that the linker would have to keep
@@ -76,7 +78,7 @@ func (m *markup) addLock(lock lockRow, span string) {
 	m.add("</p>\n"+`<h2 class="answer"><strong>%s</strong>%s</h2>`+"\n", lock.Answer.Who, lock.Answer.When)
 	if why := lock.Why(); why != "" {
 		label := "Reason"
-		if len(lock.HeldElsewhere) > 0 || lock.Doubt == Unexpected {
+		if len(lock.HeldElsewhere) > 0 || lock.Doubt == status.Unexpected {
 			label = "Note"
 		}
 		m.add(`<p class="why">%s: %s.</p>`+"\n", label, why)
@@ -91,7 +93,7 @@ func (m *markup) addLock(lock lockRow, span string) {
 	m.add("</section>\n")
 }
 
-func (m *markup) addHolder(holder *Holder, waiters int) {
+func (m *markup) addHolder(holder *status.Holder, waiters int) {
 	detail := func(name string, value any) { m.add("<div><dt>%s</dt><dd>%v</dd></div>\n", name, value) }
 	m.add("<dl>\n")
 	detail("Application name", cmp.Or(deref(holder.ApplicationName), "none"))
@@ -104,7 +106,7 @@ func (m *markup) addHolder(holder *Holder, waiters int) {
 		detail("Holds the lock since", start.Format("2006-01-02 15:04 UTC"))
 	}
 	if age := holder.HeartbeatAgeSeconds; age != nil {
-		detail("Last statement", duration(*age)+" ago")
+		detail("Last statement", status.Duration(*age)+" ago")
 	}
 	if waiters > 0 {
 		detail("Waiting sessions", waiters)
@@ -147,4 +149,12 @@ func (m *markup) addTerms(lock lockRow, span string) {
 			deref(term.ApplicationName), pid, formatTime(term.Start), termEnd(term))
 	}
 	m.add("</tbody></table></div></details>\n")
+}
+
+// deref returns the value that p points to, or the zero value if p is nil.
+func deref[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
+	}
+	return value
 }

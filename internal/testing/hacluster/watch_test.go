@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 const (
@@ -96,19 +96,19 @@ func queryRow(ctx context.Context, dsn, sql string) ([][]byte, error) {
 }
 
 // unknown is the answer of an exporter that does not know who holds the lock.
-const unknown = string(web.Unknown)
+const unknown = string(status.Unknown)
 
 // askExporter returns who holds the lock, in the form of probe.
 func (d *deployment) askExporter(ctx context.Context) string {
-	var answer struct{ Locks []web.Lock }
+	var answer struct{ Locks []status.Lock }
 	if err := getJSON(ctx, d.exporter, "/api/v1/locks", &answer); err != nil || len(answer.Locks) != 1 {
 		return unknown
 	}
 	lock := answer.Locks[0]
 	switch {
-	case lock.State == web.Unheld:
+	case lock.State == status.Unheld:
 		return ""
-	case lock.State == web.Held && lock.Holder.ApplicationName != nil:
+	case lock.State == status.Held && lock.Holder.ApplicationName != nil:
 		return fmt.Sprintf("%d %s", lock.Holder.PID, *lock.Holder.ApplicationName)
 	default:
 		return string(lock.State)

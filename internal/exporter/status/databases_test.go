@@ -1,11 +1,11 @@
-package web_test
+package status_test
 
 import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
@@ -40,7 +40,7 @@ func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 			[]string{"app", "new"}, []lockwatch.LockState{state("app", 1), state("new", 0)}, []string{"app", "new"},
 		},
 	} {
-		target := web.Target{Locks: []lockwatch.Lock{
+		target := status.Target{Locks: []lockwatch.Lock{
 			{Name: "leader", Key: lockkey.BackgroundLeader(), Databases: tc.databases},
 		}}
 		var got []string

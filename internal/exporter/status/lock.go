@@ -1,4 +1,4 @@
-package web
+package status
 
 import (
 	"slices"
@@ -59,6 +59,34 @@ type Target struct {
 	WasHeld func(datname, lock string) bool
 	// Snapshot returns the current state without waiting, as [lockwatch.Watcher.Snapshot] does. Any goroutine may call it.
 	Snapshot func() lockwatch.Snapshot
+}
+
+// TargetState describes a target.
+type TargetState struct {
+	Target string            `json:"target"`
+	Labels map[string]string `json:"labels,omitempty"`
+	Up     bool              `json:"up"` // the last poll succeeded and is recent
+	Error  string            `json:"error,omitempty"`
+	At     *time.Time        `json:"at,omitempty"` // end of the last poll, by the exporter's clock
+	// end of the last successful poll, by the exporter's clock
+	LastSuccess *time.Time `json:"last_success,omitempty"`
+	// at the last successful poll; nil before the first
+	InRecovery *bool `json:"in_recovery,omitempty"`
+	// number of rows in pg_locks at the last successful poll
+	ServerLocks         *int64  `json:"server_locks,omitempty"`
+	PollIntervalSeconds float64 `json:"poll_interval_seconds"`
+}
+
+// State describes the target at the time of the snapshot.
+func (t Target) State(s lockwatch.Snapshot) TargetState {
+	state := TargetState{
+		Target: t.Name, Labels: t.Labels, Up: s.Err == nil, Error: errorText(s.Err), At: optionalTime(s.At),
+		LastSuccess: optionalTime(s.LastSuccess), PollIntervalSeconds: s.Interval.Seconds(),
+	}
+	if !s.LastSuccess.IsZero() {
+		state.InRecovery, state.ServerLocks = &s.InRecovery, &s.ServerLocks
+	}
+	return state
 }
 
 // LockStates returns the state of each lock in each database. If the target does not answer, it returns one unknown

@@ -1,4 +1,4 @@
-package web
+package status
 
 import (
 	"slices"
@@ -29,20 +29,30 @@ type Term struct {
 	Ongoing bool `json:"ongoing"`
 }
 
+// MaxTerms is the maximum number of terms in a response.
+const MaxTerms = 1000
+
+// TermsResponse is the response of /api/v1/terms.
+type TermsResponse struct {
+	Terms []Term `json:"terms"`          // newest first
+	Next  string `json:"next,omitempty"` // cursor of the next page; empty on the last page
+}
+
 // NewTermsResponse converts a page of the history. A term is ongoing if it is the current one of a lock on these
 // targets.
 func NewTermsResponse(page history.Page, targets []Target) TermsResponse {
-	present := currentTerms(targets)
+	present := CurrentTerms(targets)
 	response := TermsResponse{Terms: []Term{}, Next: page.Next}
-	response.Terms = append(response.Terms, present.newTerms(page)...)
+	response.Terms = append(response.Terms, present.Convert(page)...)
 	return response
 }
 
-// termSet has the current terms of all watched locks.
-type termSet map[history.ID]bool
+// TermSet has the current terms of all watched locks.
+type TermSet map[history.ID]bool
 
-func currentTerms(targets []Target) termSet {
-	terms := make(termSet)
+// CurrentTerms returns the terms that are ongoing on the targets.
+func CurrentTerms(targets []Target) TermSet {
+	terms := make(TermSet)
 	for _, target := range targets {
 		for _, state := range target.Snapshot().Locks {
 			watched := slices.ContainsFunc(target.Locks, func(lock lockwatch.Lock) bool { return lock.Name == state.Lock })
@@ -54,8 +64,8 @@ func currentTerms(targets []Target) termSet {
 	return terms
 }
 
-// newTerms converts the terms of a page.
-func (p termSet) newTerms(page history.Page) []Term {
+// Convert converts the terms of a page.
+func (p TermSet) Convert(page history.Page) []Term {
 	terms := make([]Term, len(page.Terms))
 	for i, entry := range page.Terms {
 		terms[i] = p.newTerm(entry)
@@ -63,7 +73,7 @@ func (p termSet) newTerms(page history.Page) []Term {
 	return terms
 }
 
-func (p termSet) newTerm(e history.Entry) Term {
+func (p TermSet) newTerm(e history.Entry) Term {
 	return Term{
 		Target: e.Target, Datname: e.Datname, Lock: e.Lock,
 		PID: e.Holder.PID, Visible: e.Holder.Visible, ApplicationName: ifKnown(e.Holder, e.Holder.ApplicationName),

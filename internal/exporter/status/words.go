@@ -1,4 +1,4 @@
-package web
+package status
 
 import (
 	"cmp"
@@ -54,7 +54,7 @@ func (l Lock) Why() string {
 		return who + " holds the lock, but is not a replica"
 	case l.Doubt == Silent:
 		return who + " holds the lock, but sent its last statement " +
-			duration(deref(l.Holder.HeartbeatAgeSeconds)) + " ago"
+			Duration(deref(l.Holder.HeartbeatAgeSeconds)) + " ago"
 	case l.Doubt == Waiting:
 		return who + " holds the lock, but waits for transactions of an earlier leader"
 	default:
@@ -104,6 +104,9 @@ func (h Holder) String() string {
 // Name returns the name of the replica, or what else identifies the holder.
 func (h Holder) Name() string { return shortName(h.ApplicationName, h.PID) }
 
+// Name returns the name of the replica, or what else identifies the holder.
+func (t Term) Name() string { return shortName(t.ApplicationName, t.PID) }
+
 // shortName returns the name of the replica, which package leader adds to the application_name after a "/". Other
 // sessions have only an application_name, or none.
 func shortName(applicationName *string, pid uint32) string {
@@ -117,8 +120,8 @@ func shortName(applicationName *string, pid uint32) string {
 	return fmt.Sprintf("backend %d", pid)
 }
 
-// duration formats a number of seconds, rounded down to a readable unit.
-func duration(seconds float64) string {
+// Duration formats a number of seconds, rounded down to a readable unit.
+func Duration(seconds float64) string {
 	n, unit := int(max(0, seconds)), "second"
 	switch {
 	case n >= 48*3600:
