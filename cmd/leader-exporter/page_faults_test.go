@@ -46,6 +46,6 @@ func TestStatusPageRecoversFromFaults(t *testing.T) {
 			return text == "", text
 		})
 	}
-	hold(t, db.DSN)
+	hold(t, db.DSN+"&application_name=psql")
 	b.awaitText(t, "#live", "holds the lock")
 }

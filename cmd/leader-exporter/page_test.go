@@ -28,15 +28,15 @@ func TestStatusPageInABrowser(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	takeLock("psql-1")
-	b.awaitText(t, ".why", "psql-1 holds the lock")
+	takeLock("api-1")
+	b.awaitText(t, ".answer", "api-1 leads")
 	eval[bool](t, b, `document.querySelector("summary").click() ?? true`)
 	if _, err := holder.Exec(t.Context(), "SELECT pg_advisory_unlock(1886156915, 1)"); err != nil {
 		t.Fatal(err)
 	}
-	b.awaitText(t, ".answer", "last: psql-1")
-	takeLock("psql-2")
-	b.awaitText(t, ".why", "psql-2 holds the lock")
+	b.awaitText(t, ".answer", "last: api-1")
+	takeLock("api-2")
+	b.awaitText(t, ".answer", "api-2 leads")
 
 	if !eval[bool](t, b, `window.notLoadedAgain === true`) {
 		t.Error("the page was loaded again")
@@ -49,7 +49,7 @@ func TestStatusPageInABrowser(t *testing.T) {
 	}
 	b.allowScripts(t, false)
 	b.open(t, e.url+"/")
-	b.awaitText(t, ".why", "psql-2 holds the lock")
+	b.awaitText(t, ".answer", "api-2 leads")
 	if got := eval[string](t, b, `document.querySelector("meta[http-equiv=refresh]").content`); got != "10" {
 		t.Errorf("without JavaScript the page refreshes after %q s, want 10", got)
 	}

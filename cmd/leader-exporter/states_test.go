@@ -101,7 +101,9 @@ func TestStatusPageInEachState(t *testing.T) {
 	pgtest.Eventually(t, patience, "the replica leads", leads)
 
 	dsn := strings.Replace(db.DSN, "postgres@", "leader_exporter@", 1)
-	e := startExporter(t, "--history.path="+agedHistory(t, admin), "--config.file="+string(newTestFile(t, fmt.Sprintf(
+	// With faster polls, a pause of a busy machine would count as unknown time and cut the gap in two.
+	history := "--history.path=" + agedHistory(t, admin)
+	e := startExporter(t, "--poll.interval=500ms", history, "--config.file="+string(newTestFile(t, fmt.Sprintf(
 		`targets: [{name: prod, dsn: '%s', locks: [
 			{name: background-leader, key: plxs/1, expected_application_names: [shop-api]}]}]`, dsn))))
 	b := startBrowser(t)
@@ -121,11 +123,26 @@ func TestStatusPageInEachState(t *testing.T) {
 	b.awaitText(t, ".why", "psql holds the lock, but is not a replica")
 	b.requireState(t, "unexpected-holder", nobody, red, lightRed)
 
+	// The watcher keeps a gap only if it is longer than a handover.
+	pgtest.Eventually(t, patience, "the gap has lasted 7 seconds", func() (bool, string) {
+		text := eval[string](t, b, `document.querySelector(".gaps").innerText`)
+		return regexp.MustCompile(`^Gap of ([7-9]|\d\d+)\.`).MatchString(text), text
+	})
 	if err := psql.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	elector, _ = startReplica(t, db, "", "api-7d9f-m4p")
 	b.awaitText(t, ".answer", "api-7d9f-m4p leads")
+	b.awaitText(t, ".gaps", "psql held the lock, but is not a replica")
+	b.resize(t, 390)
+	if width := eval[float64](t, b, `document.querySelector("rect.gap").getBoundingClientRect().width`); width < 2 {
+		t.Errorf("on a phone, the gap is %.1f pixels wide, want at least 2", width)
+	}
+	const colours = `new Set([...document.querySelectorAll(".legend span")].map(
+		(key) => getComputedStyle(key, "::before").backgroundColor)).size`
+	if got := eval[int](t, b, colours); got != 4 {
+		t.Errorf("the legend has %d colours, want 4", got)
+	}
 	for _, sql := range []string{
 		"ALTER ROLE leader_exporter NOLOGIN",
 		"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'leader_exporter'",

@@ -104,9 +104,6 @@ func (h Holder) String() string {
 // Name returns the name of the replica, or what else identifies the holder.
 func (h Holder) Name() string { return shortName(h.ApplicationName, h.PID) }
 
-// Name returns the name of the replica, or what else identifies the holder.
-func (t Term) Name() string { return shortName(t.ApplicationName, t.PID) }
-
 // shortName returns the name of the replica, which package leader adds to the application_name after a "/". Other
 // sessions have only an application_name, or none.
 func shortName(applicationName *string, pid uint32) string {

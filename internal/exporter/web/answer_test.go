@@ -38,6 +38,8 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 	never.Locks[0].Unheld, several.Locks[0].Holders = time.Hour, 2
 	down := heldBy(7, "shop-api/api-7d9f", start, false)
 	down.Err, down.LastSuccess, down.Locks[0].Known = errors.New("refused"), time.Now().Add(-5*time.Second), false
+	psql := heldBy(8, "psql", time.Now(), true, ended)
+	psql.Locks[0].OpenGap = lockwatch.Gap{Start: ended.End, Cause: lockwatch.VerdictNoReplica}
 	standby := lockwatch.Snapshot{InRecovery: true, LastSuccess: time.Now()}
 
 	const nobody = "bad: Nobody leads, for 2 minutes; last: api-7d9f"
@@ -51,7 +53,7 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 		"start of term missed":  {missed, true, "good: api leads, for at least 3 days"},
 		"nobody":                {free(ended), false, nobody},
 		"nobody since start":    {never, true, "bad: Nobody leads, for at least 60 minutes"},
-		"psql":                  {heldBy(8, "psql", time.Now(), true, ended), false, nobody},
+		"psql":                  {psql, false, nobody},
 		"several":               {several, false, nobody},
 		"database down":         {down, false, "unsure: Unknown who leads, for 5 seconds; last: api-7d9f"},
 		"standby":               {standby, false, "unsure: Unknown who leads; last: api-7d9f"},
@@ -69,7 +71,7 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 
 // The page and the API put each verdict into words.
 func TestHoldersAreDoubted(t *testing.T) {
-	const bad, silent = "bad: Nobody leads, for at least 0 seconds", "bad: Nobody leads, for 6 seconds; last: "
+	const bad = "bad: Nobody leads, for at least 0 seconds"
 	for _, tc := range []struct {
 		name, app     string
 		key           lockkey.Key
@@ -94,7 +96,7 @@ func TestHoldersAreDoubted(t *testing.T) {
 			"good: mail leads, for 0 seconds", "",
 		},
 		{
-			"its silent holder", "mail", lockkey.Bigint(7), false, false, 6 * time.Second, "silent", silent + "mail",
+			"its silent holder", "mail", lockkey.Bigint(7), false, false, 6 * time.Second, "silent", bad,
 			"mail holds the lock, but sent its last statement 6 seconds ago",
 		},
 	} {

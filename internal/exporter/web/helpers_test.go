@@ -89,8 +89,11 @@ func heldBy(pid uint32, name string, start time.Time, begun bool, ended ...lockw
 		Locks: []lockwatch.LockState{{
 			Datname: "db", Lock: "leader", Known: true, Holders: 1, Waiters: 2, Term: &term, Terms: 1,
 			Activity: lockwatch.Activity{HeartbeatAge: new(1500 * time.Millisecond), HasTerm: name != "psql"},
-			Verdict:  map[bool]lockwatch.Verdict{true: lockwatch.VerdictNoReplica, false: lockwatch.VerdictLeads}[name == "psql"],
+			Verdict:  lockwatch.VerdictLeads,
 		}},
+	}
+	if name == "psql" {
+		s.Locks[0].Verdict = lockwatch.VerdictNoReplica
 	}
 	s.Changes = ended
 	if begun {
@@ -99,9 +102,13 @@ func heldBy(pid uint32, name string, start time.Time, begun bool, ended ...lockw
 	return s
 }
 
-// free returns the snapshot of an unheld lock, with these changes.
+// free returns the snapshot of a lock that is unheld since the last of these terms ended.
 func free(changes ...lockwatch.Term) lockwatch.Snapshot {
-	return lockwatch.Snapshot{Locks: []lockwatch.LockState{{Datname: "db", Lock: "leader", Known: true}}, Changes: changes}
+	state := lockwatch.LockState{Datname: "db", Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree}
+	if len(changes) > 0 {
+		state.OpenGap = lockwatch.Gap{Start: changes[len(changes)-1].End, Cause: lockwatch.VerdictFree}
+	}
+	return lockwatch.Snapshot{Locks: []lockwatch.LockState{state}, Changes: changes}
 }
 
 // get sends a request to the handler.

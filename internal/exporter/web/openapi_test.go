@@ -104,8 +104,9 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 		schema *openapi3.Schema
 		value  any
 	}{
-		"locks": {response("/api/v1/locks"), web.LocksResponse{}}, "terms": {response("/api/v1/terms"), status.TermsResponse{}},
-		"Lock": {schema("Lock"), status.Lock{}}, "Holder": {schema("Holder"), status.Holder{}}, "Target": {
+		"locks": {response("/api/v1/locks"), web.LocksResponse{}},
+		"terms": {response("/api/v1/terms"), status.TermsResponse{}},
+		"Lock":  {schema("Lock"), status.Lock{}}, "Holder": {schema("Holder"), status.Holder{}}, "Target": {
 			schema("Target"),
 			status.TargetState{},
 		},

@@ -42,7 +42,7 @@ const maxPageTerms = 10_000
 type page struct {
 	Version string
 	Now     time.Time
-	Range   string
+	Range   time.Duration
 	Summary string
 	Locks   []lockRow // the most urgent first
 	Error   string    // why terms are missing or are not saved
@@ -53,20 +53,14 @@ type lockRow struct {
 	status.Lock
 	Answer    answer
 	Terms     []Term // newest first, at most tableTerms
-	Bars      []bar  // terms on the timeline, which shows the newest if there are too many
-	Truncated bool   // there may be older terms in the range
+	Timeline  timeline
+	Truncated bool // there may be older terms in the range
 
 	snapshot lockwatch.Snapshot // of the target
 }
 
-// bar is a term on the timeline. Its numbers are thousandths of the timeline's length.
-type bar struct {
-	X, Width float64
-	Title    string
-}
-
 // ranges returns the lengths of the timeline that the page offers.
-func ranges() []string { return []string{"1h", "24h", "168h"} }
+func ranges() []time.Duration { return []time.Duration{time.Hour, 24 * time.Hour, 7 * 24 * time.Hour} }
 
 // statusPage shows who holds each lock, and recent terms.
 func (h *handler) statusPage(w http.ResponseWriter, r *http.Request) {
@@ -98,7 +92,7 @@ func pageRange(raw string) (time.Duration, error) {
 // page collects the data from the snapshots and the history.
 func (h *handler) page(r *http.Request, span time.Duration) *page {
 	now := time.Now()
-	p := &page{Version: h.cfg.Version, Now: now.UTC(), Range: shortDuration(span)}
+	p := &page{Version: h.cfg.Version, Now: now.UTC(), Range: span}
 	targets := h.cfg.Targets()
 	for _, target := range targets {
 		s := target.Snapshot()
@@ -120,33 +114,39 @@ func (h *handler) page(r *http.Request, span time.Duration) *page {
 			h.cfg.Logger.ErrorContext(r.Context(), "cannot read the history", slog.Any("error", err))
 			p.Error = "cannot read the history, see the log"
 		}
-		row.addTerms(present.Convert(terms), now, span)
-		row.Truncated = row.Truncated && terms.Next != ""
+		row.addPast(terms, present, now, span)
 	}
 	slices.SortStableFunc(p.Locks, func(a, b lockRow) int { return cmp.Compare(a.Answer.Tone, b.Answer.Tone) })
 	p.Summary = summary(p.Locks)
 	return p
 }
 
-// addTerms adds the answer, and those terms that overlap the span. terms are the newest ones of the lock.
-func (l *lockRow) addTerms(terms []Term, now time.Time, span time.Duration) {
-	l.Answer = newAnswer(l.Lock, l.snapshot, terms, now)
+// addPast adds the answer, the timeline, and those terms that overlap the span. newest has the terms of the lock.
+func (l *lockRow) addPast(newest history.Page, present status.TermSet, now time.Time, span time.Duration) {
+	terms, past := present.Convert(newest), status.NewTimeline(l.Lock, l.snapshot, newest.Terms, now)
+	l.Answer = newAnswer(l.Lock, l.snapshot, terms, past, now)
 	begin := now.Add(-span)
-	at := func(t time.Time) float64 { return min(1000, max(0, 1000*t.Sub(begin).Seconds()/span.Seconds())) }
-	for _, t := range terms {
-		l.Truncated = !t.LastSeen.Before(begin) // then older terms can overlap the span too
-		if !l.Truncated {
-			return
-		}
-		if len(l.Terms) < tableTerms {
+	for _, t := range terms[:min(len(terms), tableTerms)] {
+		if !t.LastSeen.Before(begin) {
 			l.Terms = append(l.Terms, t)
 		}
-		from, to := at(t.Start), at(t.LastSeen)
-		l.Bars = append(l.Bars, bar{
-			X: from, Width: max(to-from, 1),
-			Title: fmt.Sprintf("%s, %s to %s", t.Name(), formatTime(t.Start), termEnd(t)),
-		})
 	}
+	if newest.Next != "" && terms[len(terms)-1].Start.After(begin) {
+		l.Truncated, begin = true, terms[len(terms)-1].Start
+	}
+	// While a target is down, one row stands for all its databases. They have no common timeline.
+	if !slices.ContainsFunc(terms, func(t Term) bool { return t.Datname != terms[0].Datname }) {
+		l.Timeline = newTimeline(past.Periods, begin, now)
+	}
+}
+
+// termDuration describes for how long the holder had the lock.
+func termDuration(t Term) string {
+	end, isEndKnown := t.LastSeen, t.Ongoing
+	if t.End != nil && t.End.Sub(t.LastSeen) < status.Inexact {
+		end, isEndKnown = *t.End, true
+	}
+	return atLeast(isEndKnown && t.Start.Sub(deref(t.StartedAfter)) <= status.Inexact) + age(end, t.Start)
 }
 
 // termEnd describes when a term ended.
@@ -156,7 +156,7 @@ func termEnd(t Term) string {
 		return "now, last seen " + formatTime(t.LastSeen)
 	case t.End == nil:
 		return "last seen " + formatTime(t.LastSeen) + ", end unknown"
-	case t.End.Sub(t.LastSeen) < 10*time.Second:
+	case t.End.Sub(t.LastSeen) < status.Inexact:
 		return formatTime(*t.End)
 	default:
 		return "between " + formatTime(t.LastSeen) + " and " + formatTime(*t.End)
@@ -165,10 +165,10 @@ func termEnd(t Term) string {
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
 
-// shortDuration formats 24h0m0s as 24h.
-func shortDuration(d time.Duration) string {
-	if d%time.Hour == 0 {
-		return fmt.Sprintf("%dh", d/time.Hour)
+// rangeName formats the length of a timeline, such as "7 days".
+func rangeName(span time.Duration) string {
+	if span == time.Hour {
+		return "1 hour"
 	}
-	return d.String()
+	return status.Duration(span.Seconds())
 }

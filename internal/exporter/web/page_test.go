@@ -24,7 +24,7 @@ func TestStatusPageShowsWhoLeadsOrWhyThatIsUnknown(t *testing.T) {
 	r := newRig(t, "held", "free", "shared", "down", "new")
 	start := time.Now().Add(-25 * time.Hour)
 	r.poll(t, "held", heldBy(7, "plexsphere-1", start, true))
-	ended := heldBy(8, "psql", start.Add(24*time.Hour), true).Changes[0]
+	ended := heldBy(8, "api", start.Add(24*time.Hour), true).Changes[0]
 	ended.LastSeen = ended.Start.Add(10 * time.Minute)
 	ended.End = ended.LastSeen.Add(time.Minute)
 	r.poll(t, "free", free(ended))
@@ -40,8 +40,8 @@ func TestStatusPageShowsWhoLeadsOrWhyThatIsUnknown(t *testing.T) {
 		"held leader in db plexsphere-1 leads , for 25 hours",
 		"Holds the lock since " + start.UTC().Format("2006-01-02 15:04 UTC") + " Last statement 1 second ago " +
 			"Waiting sessions 2",
-		"free leader in db Nobody leads , for at least 49 minutes; last: psql",
-		"psql 8 " + ended.Start.UTC().Format("2006-01-02 15:04:05 UTC") + " between ",
+		"free leader in db Nobody leads , for at least 49 minutes; last: api",
+		"api 8 " + ended.Start.UTC().Format("2006-01-02 15:04:05 UTC") + " between ",
 		"Reason: 3 sessions share the lock, which only one replica can hold.",
 		"Unknown who leads Reason: connection refused.",
 		"Unknown who leads Reason: the target was not polled yet.",
@@ -71,35 +71,8 @@ func TestStatusPageEscapesNames(t *testing.T) {
 	}
 }
 
-// Terms that exceed the timeline are cut off.
-func TestTimelineDrawsTermsToScale(t *testing.T) {
+func TestPageRejectsBadRanges(t *testing.T) {
 	r := newRig(t, "one")
-	term := func(pid uint32, from, to time.Duration) {
-		s := heldBy(pid, "a", time.Now().Add(-from), true)
-		s.Changes[0].LastSeen, s.Changes[0].End = time.Now().Add(-to), time.Now().Add(-to)
-		r.poll(t, "one", free(s.Changes...))
-	}
-	term(1, 48*time.Hour, 18*time.Hour)
-	term(2, 12*time.Hour, 6*time.Hour)
-	bars := func(path string) (bars [][]string) {
-		t.Helper()
-		pattern := regexp.MustCompile(`class="term" x="([\d.]+)" y="2" width="([\d.]+)"`)
-		for _, bar := range pattern.FindAllStringSubmatch(r.get(path).Body.String(), -1) {
-			bars = append(bars, []string{strings.Split(bar[1], ".")[0], strings.Split(bar[2], ".")[0]})
-		}
-		return bars
-	}
-	if got := bars("/"); len(got) != 2 || got[0][0] != "499" && got[0][0] != "500" || got[0][1] != "250" &&
-		got[0][1] != "249" || got[1][0] != "0" ||
-		got[1][1] != "250" && got[1][1] != "249" {
-		t.Errorf("24 hours: bars at %q, want a quarter from the middle on, and a quarter from the beginning on", got)
-	}
-	if got := bars("/?range=1h"); len(got) != 0 {
-		t.Errorf("one hour: bars at %q, want none", got)
-	}
-	if got := bars("/?range=168h"); len(got) != 2 || got[1][0] != "714" {
-		t.Errorf("a week: bars at %q, want the second from 5/7 on", got)
-	}
 	for _, wrong := range []string{"1s", "yesterday", "9999h", "-1h"} {
 		if response := r.get("/?range=" + wrong); response.Code != http.StatusBadRequest ||
 			!strings.Contains(response.Body.String(), "parameter range") {

@@ -49,14 +49,14 @@ func (p *page) html() string {
 		m.add(`<p class="problem">%s</p>`+"\n", p.Error)
 	}
 	for _, lock := range p.Locks {
-		m.addLock(lock, p.Range)
+		m.addLock(lock, rangeName(p.Range))
 	}
 	if len(p.Locks) == 0 {
 		m.add("<p>No locks are watched.</p>\n")
 	}
 	m.add(`<nav aria-label="Length of the timeline">Show the last `)
 	for _, choice := range ranges() {
-		m.add(`<a href="?range=%s" aria-current="%v">%s</a> `, choice, choice == p.Range, choice)
+		m.add(`<a href="?range=%vh" aria-current="%v">%s</a> `, choice.Hours(), choice == p.Range, rangeName(choice))
 	}
 	m.add(`</nav>
 <p class="note">As of <time datetime="%s">%s</time></p>
@@ -86,7 +86,13 @@ func (m *markup) addLock(lock lockRow, span string) {
 	if lock.Holder != nil && lock.Holder.PID != 0 {
 		m.addHolder(lock.Holder, deref(lock.Waiters))
 	}
-	m.addTimeline(lock, span)
+	if len(lock.Timeline.Periods) > 0 {
+		m.addTimeline(lock.Timeline)
+	}
+	if lock.Truncated {
+		m.add(`<p class="problem">The timeline shows only the newest terms. ` +
+			`See <a href="api/v1/terms">Terms</a> for older ones.</p>` + "\n")
+	}
 	if len(lock.Terms) > 0 {
 		m.addTerms(lock, span)
 	}
@@ -117,27 +123,11 @@ func (m *markup) addHolder(holder *status.Holder, waiters int) {
 	}
 }
 
-func (m *markup) addTimeline(lock lockRow, span string) {
-	m.add(`<svg class="timeline" viewBox="0 0 1000 20" preserveAspectRatio="none" role="img" `+
-		`aria-label="Terms in the last %s. In a gap, no session held the lock, or the exporter could not see it.">
-<rect class="ground" x="0" y="0" width="1000" height="20"></rect>
-`, span)
-	for _, bar := range lock.Bars {
-		m.add(`<rect class="term" x="%s" y="2" width="%s" height="16"><title>%s</title></rect>`+"\n",
-			fmt.Sprintf("%.2f", bar.X), fmt.Sprintf("%.2f", bar.Width), bar.Title)
-	}
-	m.add("</svg>\n")
-	if lock.Truncated {
-		m.add(`<p class="problem">The timeline shows only the newest terms. ` +
-			`See <a href="api/v1/terms">Terms</a> for older ones.</p>` + "\n")
-	}
-}
-
 func (m *markup) addTerms(lock lockRow, span string) {
 	m.add(`<details data-lock="%s %s %s"><summary>Who held the lock in the last %s</summary>
 <div class="wide"><table>
 <thead><tr><th scope="col">Holder</th><th scope="col">Process ID</th><th scope="col">From</th>
-<th scope="col">To</th></tr></thead>
+<th scope="col">To</th><th scope="col">Duration</th></tr></thead>
 <tbody>
 `, lock.Target, lock.Datname, lock.Lock.Lock, span)
 	for _, term := range lock.Terms {
@@ -145,8 +135,8 @@ func (m *markup) addTerms(lock lockRow, span string) {
 		if term.PID != 0 {
 			pid = fmt.Sprint(term.PID)
 		}
-		m.add("<tr><td>%s</td><td>%s</td><td>%s</td><td>%s</td></tr>\n",
-			deref(term.ApplicationName), pid, formatTime(term.Start), termEnd(term))
+		m.add("<tr><td>%s</td><td>%s</td><td>%s</td><td>%s</td><td>%s</td></tr>\n",
+			deref(term.ApplicationName), pid, formatTime(term.Start), termEnd(term), termDuration(term))
 	}
 	m.add("</tbody></table></div></details>\n")
 }
