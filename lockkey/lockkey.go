@@ -178,3 +178,10 @@ func numberError(err error) error {
 	}
 	return errors.New("not a whole number")
 }
+
+// IsElection reports whether k is in the range of [BackgroundLeader] and [Named].
+func (k Key) IsElection() bool {
+	class, _, kind := k.Columns()
+	electionClass, _, electionKind := BackgroundLeader().Columns()
+	return class == electionClass && kind == electionKind
+}

@@ -55,7 +55,7 @@ func (t *lockTracker) questions() (questions []question) {
 func (l *trackedLock) needsReading() bool {
 	o := l.previous
 	return o.holder == nil || o.holder.PID == 0 || o.sessionEnded || o.waits ||
-		!l.state.Verdict.Leads() && isElection(l.key) && !o.canAsk
+		!l.state.Verdict.Leads() && l.key.IsElection() && !o.canAsk
 }
 
 // isSearching reports whether the questions leave open who leads one of the locks.

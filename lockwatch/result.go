@@ -112,7 +112,8 @@ func (o *observation) addRow(r *row) {
 		o.waiters++
 	case r.mode == "ExclusiveLock":
 		o.holder, o.activity, o.term = new(r.holder), r.activity, r.term
-		o.activity.HasTerm, o.lastStatement, o.isBeginning = r.term != 0, r.lastStatement, r.isBeginning
+		o.activity.HasTerm = r.term != 0
+		o.lastStatement, o.isBeginning, o.isWorking = r.lastStatement, r.isBeginning, r.isWorking
 		o.sessionEnded = r.holder.PID != 0 && r.sessionPID == 0
 		o.holder.Visible = o.sessionEnded || !r.holder.BackendStart.IsZero()
 		if r.holder.PID == 0 {

@@ -36,6 +36,7 @@ type row struct {
 
 	lastStatement, transactionStart time.Time
 	isBeginning                     bool // the last statement is one that package leader sends before a term begins
+	isWorking                       bool // it is the work of an application
 
 	// The prepared transaction that holds the lock. If there is none, both are empty.
 	gid, owner string
@@ -80,6 +81,7 @@ func (r *row) columns() []column {
 		{"a.state_change", &r.lastStatement, nullable},
 		{"a.xact_start", &r.transactionStart, nullable},
 		{"a.query LIKE ANY ('{%pg_try_advisory%,%xact_start%}')", &r.isBeginning, nullable},
+		{"a.query ~* '[[:<:]](from|insert|update|commit|rollback)[[:>:]]' AND a.query !~* 'pg_'", &r.isWorking, nullable},
 	}
 }
 

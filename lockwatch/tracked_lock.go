@@ -24,6 +24,7 @@ type observation struct {
 
 	lastStatement time.Time   // of the holder, by the server's clock; zero if the role cannot see it
 	isBeginning   bool        // that statement is one that package leader sends before a term begins
+	isWorking     bool        // it is the work of an application
 	waits         bool        // the holder waits for transactions of earlier terms
 	sharedSince   []time.Time // when the transactions started that share the lock; zero for a prepared one
 }
@@ -44,7 +45,7 @@ func newTrackedLock(datname string, lock Lock, checkInterval time.Duration) *tra
 	return &trackedLock{
 		key:        lock.Key,
 		isOptional: slices.Contains(lock.Databases, AllDatabases) && !slices.Contains(lock.Databases, datname),
-		heartbeat:  heartbeat{stated: lock.CheckInterval, assumed: checkInterval, isElection: isElection(lock.Key)},
+		heartbeat:  heartbeat{stated: lock.CheckInterval, assumed: checkInterval, isElection: lock.Key.IsElection()},
 		state: LockState{
 			Datname:          datname,
 			Lock:             lock.Name,

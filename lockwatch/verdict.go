@@ -30,15 +30,16 @@ func (l *trackedLock) verdict(o observation) Verdict {
 		return VerdictFree
 	}
 	holder := l.state.Term.Holder
-	// Only the default election has replicas that take no lock of a term.
-	isStranger := l.key != lockkey.BackgroundLeader() || holder.Foreign ||
+	// Only the default election has replicas that take no lock of a term. A session that a pool has kept with the
+	// lock is busy with the work of other clients.
+	isStranger := l.key != lockkey.BackgroundLeader() || holder.Foreign || o.isWorking ||
 		holder.ApplicationName == "psql" && !l.state.HasExpectedNames
 	switch {
 	case holder.PID == 0:
 		return VerdictPrepared
 	case o.sessionEnded && l.state.Known && l.state.Verdict != VerdictFree: // the poll has no details to decide by
 		return l.state.Verdict
-	case isStranger && isElection(l.key) && !o.activity.HasTerm:
+	case isStranger && l.key.IsElection() && !o.activity.HasTerm:
 		return VerdictNoReplica
 	case l.heartbeat.overdue(o.activity) > 0:
 		return VerdictSilent
@@ -49,13 +50,6 @@ func (l *trackedLock) verdict(o observation) Verdict {
 	default:
 		return VerdictLeads
 	}
-}
-
-// isElection reports whether the key is that of an election, with or without a name. See [lockkey.Named].
-func isElection(key lockkey.Key) bool {
-	class, _, kind := key.Columns()
-	electionClass, _, electionKind := lockkey.BackgroundLeader().Columns()
-	return class == electionClass && kind == electionKind
 }
 
 // heartbeat knows how often the leader of a lock sends a statement.

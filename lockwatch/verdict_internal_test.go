@@ -20,20 +20,20 @@ func TestVerdictOfOnePoll(t *testing.T) {
 		silence time.Duration
 		want    Verdict
 	}{
-		"replica":                        {Lock{}, "api", true, s, VerdictLeads},
-		"replica of unknown pace":        {Lock{}, "api", true, time.Minute, VerdictLeads},
-		"replica that the server forgot": {Lock{}, "api", true, time.Hour, VerdictSilent},
-		"replica of stated pace":         {Lock{CheckInterval: s}, "api", true, 3 * s, VerdictSilent},
-		"replica of another service":     {Lock{ExpectedApplicationNames: expects}, "shop", true, s, VerdictUnexpected},
-		"replica without a term":         {Lock{}, "", false, 10 * s, VerdictLeads},
-		"silent session":                 {Lock{}, "", false, 11 * s, VerdictSilent},
-		"psql":                           {Lock{}, "psql", false, 0, VerdictNoReplica},
-		"expected psql":                  {Lock{ExpectedApplicationNames: []string{"psql"}}, "psql", false, 0, VerdictLeads},
-		"unexpected session":             {Lock{ExpectedApplicationNames: expects}, "shop", false, 0, VerdictNoReplica},
-		"other program":                  {Lock{Key: other}, "mail", false, 25 * s, VerdictLeads},
-		"other program, silent":          {Lock{Key: other}, "mail", false, 26 * s, VerdictSilent},
-		"other program, slow":            {Lock{Key: other, CheckInterval: time.Hour}, "mail", false, time.Hour, VerdictLeads},
-		"other program, no heartbeat":    {Lock{Key: other, CheckInterval: NoHeartbeat}, "mail", false, 1e6 * s, VerdictLeads},
+		"replica":                     {Lock{}, "api", true, s, VerdictLeads},
+		"replica of unknown pace":     {Lock{}, "api", true, time.Minute, VerdictLeads},
+		"replica, silent for long":    {Lock{}, "api", true, time.Hour, VerdictSilent},
+		"replica of stated pace":      {Lock{CheckInterval: s}, "api", true, 3 * s, VerdictSilent},
+		"replica of another service":  {Lock{ExpectedApplicationNames: expects}, "shop", true, s, VerdictUnexpected},
+		"replica without a term":      {Lock{}, "", false, 10 * s, VerdictLeads},
+		"silent session":              {Lock{}, "", false, 11 * s, VerdictSilent},
+		"psql":                        {Lock{}, "psql", false, 0, VerdictNoReplica},
+		"expected psql":               {Lock{ExpectedApplicationNames: []string{"psql"}}, "psql", false, 0, VerdictLeads},
+		"unexpected session":          {Lock{ExpectedApplicationNames: expects}, "shop", false, 0, VerdictNoReplica},
+		"other program":               {Lock{Key: other}, "mail", false, 25 * s, VerdictLeads},
+		"other program, silent":       {Lock{Key: other}, "mail", false, 26 * s, VerdictSilent},
+		"other program, slow":         {Lock{Key: other, CheckInterval: time.Hour}, "mail", false, time.Hour, VerdictLeads},
+		"other program, no heartbeat": {Lock{Key: other, CheckInterval: NoHeartbeat}, "mail", false, 1e6 * s, VerdictLeads},
 	} {
 		test.lock.Key = cmp.Or(test.lock.Key, lockkey.BackgroundLeader())
 		tracker, result := newLockTracker(Config{Locks: []Lock{test.lock}}.withDefaults()), of("db", playStart(), nil)

@@ -16,9 +16,9 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-func awaitVerdict(t *testing.T, w *lockwatch.Watcher, want lockwatch.Verdict) lockwatch.Snapshot {
+func awaitVerdict(t *testing.T, w *lockwatch.Watcher, want lockwatch.Verdict) {
 	t.Helper()
-	return await(t, w, string(want), func(s lockwatch.Snapshot) bool {
+	await(t, w, string(want), func(s lockwatch.Snapshot) bool {
 		return len(s.Locks) == 1 && s.Locks[0].Verdict == want
 	})
 }
@@ -37,6 +37,25 @@ func TestSessionLeadsWhileItSendsHeartbeats(t *testing.T) {
 		lock := s.Locks[0]
 		return lock.Verdict == lockwatch.VerdictLeads && lock.Gaps > 0 && lock.LastGap.Cause == lockwatch.VerdictSilent
 	})
+}
+
+// Somebody took the lock through a pool, which then lent the session to the application.
+func TestSessionThatServesTheApplicationDoesNotLead(t *testing.T) {
+	db := pgtest.Database(t)
+	conn, w := db.Connect(t), newWatcher(t, leaderLock(db.DSN))
+	exec(t, conn, "CREATE TABLE orders (); "+takeLock)
+	for sql, want := range map[string]lockwatch.Verdict{
+		"select * from orders":             lockwatch.VerdictNoReplica,
+		"COMMIT":                           lockwatch.VerdictNoReplica,
+		"SELECT 1":                         lockwatch.VerdictLeads,
+		"SET idle_session_timeout = 60000": lockwatch.VerdictLeads,
+		"SELECT FROM pg_locks":             lockwatch.VerdictLeads,
+	} {
+		exec(t, conn, sql)
+		if s, err := w.Poll(t.Context()); err != nil || s.Locks[0].Verdict != want {
+			t.Errorf("after %s: %+v, %v; want %s", sql, s.Locks, err, want)
+		}
+	}
 }
 
 // A transaction of the replica's own term is no reason to wait.

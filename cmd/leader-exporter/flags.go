@@ -19,12 +19,12 @@ func (p *program) declareFlags(root *cobra.Command) {
 	flags := root.PersistentFlags()
 	flags.StringVar(&p.targets.File, "config.file", "", "Configuration `file` with targets, locks and labels.")
 	flags.BoolVar(&p.configCheck, "config.check", false, "Validate the configuration and exit.")
-	flags.Var((*duration)(&p.targets.PollInterval), "poll.interval", fmt.Sprintf("Time between two polls of pg_locks. "+
+	flags.Var((*duration)(&p.targets.PollInterval), "poll.interval", fmt.Sprintf("Time between two polls of a server. "+
 		"Default: poll_interval in the file, or %v.", lockwatch.DefaultPollInterval))
 	flags.Var((*duration)(&p.targets.PollTimeout), "poll.timeout", fmt.Sprintf("Time that one poll may take, including "+
 		"the connection. Default: poll_timeout in the file, or %v.", lockwatch.DefaultPollTimeout))
 	flags.Float64Var(&p.targets.MaxDutyCycle, "poll.max-duty-cycle", lockwatch.DefaultMaxDutyCycle,
-		"Share of time that a server may spend on polls. If polls are slow, the exporter polls less often.")
+		"Share of time that a server may spend on reading pg_locks. If that is slow, the exporter reads less often.")
 	flags.StringVar(&p.history.Path, "history.path", "",
 		"History `file`. Without one, the history is lost when the exporter stops.")
 	p.history.Retention = 90 * 24 * time.Hour

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -80,22 +79,15 @@ func (e *evidence) verdict(term lockwatch.Term) lockwatch.Verdict {
 		return e.state.Verdict
 	case holder.PID == 0:
 		return lockwatch.VerdictPrepared
-	case isPsql && isElection(term.Key):
+	case isPsql && term.Key.IsElection():
 		return lockwatch.VerdictNoReplica
 	case gap != nil:
 		return gap.Cause
-	case holder.Foreign && isElection(term.Key) && term.LastSeen.Before(e.watchedSince):
+	case holder.Foreign && term.Key.IsElection() && term.LastSeen.Before(e.watchedSince):
 		return "" // a replica with another name, or no replica
 	default:
 		return lockwatch.VerdictLeads
 	}
-}
-
-// isElection reports whether the key is that of an election, with or without a name. See [lockkey.Named].
-func isElection(key lockkey.Key) bool {
-	class, _, kind := key.Columns()
-	electionClass, _, electionKind := lockkey.BackgroundLeader().Columns()
-	return class == electionClass && kind == electionKind
 }
 
 // gapAround returns the gap that contains the whole term, or nil. The two clocks may differ by half a poll.
