@@ -22,6 +22,7 @@ type bench struct {
 	folder   string // for temporary files
 	exporter string // path of the leader-exporter binary
 	root     string // root of the main module
+	released string // root of a copy of the earlier release, which also has its leader-exporter
 	template *pgserver.Template
 	rows     []row
 }
@@ -35,12 +36,8 @@ func (b *bench) run(ctx context.Context, wanted []part) (about string, err error
 	if b.root, err = repository(ctx); err != nil {
 		return "", err
 	}
-	b.logf("building the exporter")
-	b.exporter = filepath.Join(b.folder, "leader-exporter")
-	build := exec.CommandContext(ctx, "go", "-C", b.root, "build", "-trimpath", "-o", b.exporter, "./cmd/leader-exporter")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go build: %w\n%s", err, out)
+	if err := b.buildExporters(ctx); err != nil {
+		return "", err
 	}
 	if b.template, err = pgserver.NewTemplate(ctx); err != nil {
 		return "", err
@@ -58,6 +55,25 @@ func (b *bench) run(ctx context.Context, wanted []part) (about string, err error
 		b.logf("measured %s in %v", p.name, time.Since(begin).Round(time.Second))
 	}
 	return about, nil
+}
+
+// buildExporters builds the exporter of the checkout, and that of the earlier release.
+func (b *bench) buildExporters(ctx context.Context) error {
+	b.logf("building the exporter, and that of %s", b.plan.release)
+	b.exporter, b.released = filepath.Join(b.folder, ours), filepath.Join(b.folder, "released")
+	for _, args := range [][]string{
+		{"git", "-C", b.root, "archive", "--prefix=released/", "--output", b.released + ".tar", b.plan.release},
+		{"tar", "-C", b.folder, "-xf", b.released + ".tar"},
+		{"go", "-C", b.released, "build", "-trimpath", "./cmd/leader-exporter"},
+		{"go", "-C", b.root, "build", "-trimpath", "-o", b.exporter, "./cmd/leader-exporter"},
+	} {
+		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%v: %w\n%s", cmd, err, out)
+		}
+	}
+	return nil
 }
 
 // repository returns the root folder of the main module.

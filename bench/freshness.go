@@ -27,7 +27,7 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 			bed.close(context.WithoutCancel(ctx))
 		}
 	}()
-	wanted := []watcher{{"", 0}, {baseline, time.Second}}
+	wanted := []watcher{{"", 0}, {baseline, time.Second}, {released, time.Second}}
 	for _, every := range []time.Duration{time.Second, prometheusInterval} {
 		wanted = append(wanted, watcher{ours, every}, watcher{sqlExporter, every}, watcher{postgresExporter, every})
 	}
@@ -86,6 +86,11 @@ func (b *bench) addCPU(cpu map[watcher]samples) error {
 			what: "CPU time per minute, one look per second", unit: "ms", maxRatio: 1.5,
 			means: "The same, beside a Go program that only sends `SELECT 1` once a second.",
 			ours:  cpu[second(ours)], alternative: baseline, theirs: cpu[second(baseline)],
+		}),
+		b.add(row{
+			what: "CPU time per minute, one look per second", unit: "ms", maxRatio: 1.2,
+			means: "The same, beside a release that does not measure gaps.",
+			ours:  cpu[second(ours)], alternative: released, theirs: cpu[second(released)],
 		}),
 		b.add(row{
 			what: "CPU time per minute, one look every 15 s", unit: "ms",

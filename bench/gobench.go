@@ -54,16 +54,22 @@ func scale(s samples, factor float64) samples {
 	return scaled
 }
 
-// measurePoll compares a poll with SELECT 1 on the same connection.
+// measurePoll compares a poll with SELECT 1 on the same connection, and with a poll of the earlier release.
 func measurePoll(ctx context.Context, b *bench) error {
+	earlier := bench{plan: b.plan, root: b.released}
 	found, err := b.goBenchmarks(ctx, "lockwatch", "^BenchmarkPoll$")
-	if err != nil {
+	theirs, theirErr := earlier.goBenchmarks(ctx, "lockwatch", "^BenchmarkPoll$")
+	if err := cmp.Or(err, theirErr); err != nil {
 		return err
 	}
-	return b.add(row{
-		what: "one poll, 0 locks", unit: "µs", ours: scale(found[[2]string{"Poll", "poll-sec"}], 1e6),
+	poll := [2]string{"Poll", "poll-sec"}
+	return cmp.Or(b.add(row{
+		what: "one poll, 0 locks", unit: "µs", ours: scale(found[poll], 1e6),
 		alternative: "SELECT 1", theirs: scale(found[[2]string{"Poll", "select1-sec"}], 1e6), maxRatio: 8,
-	})
+	}), b.add(row{
+		what: "one poll, 0 locks", unit: "µs", ours: scale(found[poll], 1e6),
+		alternative: released, theirs: scale(theirs[poll], 1e6), maxRatio: 1.2,
+	}))
 }
 
 // measureGuard compares a guarded transaction with the same one that has a SELECT 1 in place of the guard.

@@ -39,6 +39,7 @@ type plan struct {
 	standbys    []int         // numbers of standbys
 	window      time.Duration // how long to measure the CPU time of targets and standbys
 	benchTime   string        // -benchtime of the Go benchmarks
+	release     string        // the commit to compare with
 }
 
 func fullPlan() plan {
@@ -46,7 +47,7 @@ func fullPlan() plan {
 		rounds: 3, scrapes: 500, scraping: 2 * time.Second, minute: time.Minute, latency: 6 * time.Second,
 		locks: []int{0, 10_000, 100_000}, locksAtLoss: []int{0, 10_000, 100_000, 1_000_000},
 		targets: []int{1, 10, 100, 500}, standbys: []int{3, 30, 300},
-		window: 10 * time.Second, benchTime: "300ms",
+		window: 10 * time.Second, benchTime: "300ms", release: releaseCommit,
 	}
 }
 
@@ -56,6 +57,7 @@ func smokePlan() plan {
 		rounds: 1, scrapes: 5, scraping: 200 * time.Millisecond, minute: time.Second, latency: 200 * time.Millisecond,
 		locks: []int{0, 100}, locksAtLoss: []int{100},
 		targets: []int{1, 3}, standbys: []int{1, 3}, window: time.Second, benchTime: "1x",
+		release: "HEAD", // a shallow clone has no other commit
 	}
 }
 

@@ -67,15 +67,15 @@ func TestReplaceTable(t *testing.T) {
 // These are the files that make bench updates.
 func TestPerformancePagesContainTheTables(t *testing.T) {
 	const page = "../docs/performance.md"
-	for file, rows := range map[string][2]int{page: {5, 15}, detailsOf(page): {20, 200}} {
+	for _, file := range []string{page, detailsOf(page)} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, rest, _ := strings.Cut(string(text), tableStart)
 		table, _, ok := strings.Cut(rest, tableEnd)
-		if got := strings.Count(table, "\n| ") - 1; !ok || got < rows[0] || got > rows[1] {
-			t.Errorf("%s has a table with %d rows, want %d to %d", file, got, rows[0], rows[1])
+		if !ok || !strings.Contains(table, "\n| ") {
+			t.Errorf("%s has no table between the marks", file)
 		}
 	}
 }

@@ -24,6 +24,8 @@ const (
 	ours             = "leader-exporter"
 	sqlExporter      = "sql_exporter"
 	postgresExporter = "postgres_exporter"
+	releaseCommit    = "1969adb"
+	released         = "release " + releaseCommit
 )
 
 // lockQuery finds the leader, as you would write it for an exporter with custom queries.
@@ -37,7 +39,7 @@ GROUP BY 1, 2, 3, 4`
 // leaderSample returns a text that is on the metrics page once the exporter has found the leader.
 func leaderSample(name string) string {
 	switch name {
-	case ours:
+	case ours, released:
 		return `application_name="leader"`
 	case sqlExporter:
 		return "\nsql_leader{"
@@ -159,8 +161,12 @@ func (bed *testbed) start(ctx context.Context, command func(address string) (*ex
 func (b *bench) exporterCommand(bed *testbed, address string) (*exec.Cmd, error) {
 	dsn := bed.server.DSN("postgres")
 	switch bed.name {
-	case ours:
-		cmd := exec.Command(b.exporter, "--web.listen-address="+address,
+	case ours, released:
+		program := b.exporter
+		if bed.name == released {
+			program = filepath.Join(b.released, ours)
+		}
+		cmd := exec.Command(program, "--web.listen-address="+address,
 			"--poll.interval="+cmp.Or(bed.every, time.Second).String())
 		cmd.Env = append(os.Environ(), "LEADER_EXPORTER_DSN="+dsn)
 		return cmd, nil
