@@ -25,7 +25,7 @@ include release/release.mk
 # The parts of "make test" and "make test-long", in order. Those that fail fastest come first.
 TESTS := test-setup test-lint-and-unit
 LONG_TESTS := test-long-setup test-faults test-chaos test-soak-and-plugin test-ha test-load test-pages \
-	test-rules-3 test-bench test-packages test-release test-matrix
+	test-episodes test-rules-3 test-bench test-packages test-release test-matrix
 
 .DEFAULT_GOAL := help
 
@@ -141,6 +141,10 @@ test-release:
 # tests. They run alone: beside a compiler, the many replicas cannot connect to PostgreSQL within half a second.
 test-pages:
 	@$(TIMED) $(GO) $(LONG) -p 1 -v -run '^Test(Pages|Long)' $(call folders_with,Pages|Long)
+
+test-episodes: ## Inject gaps, overlaps and crashes, and print what the alerts say about each
+	@tools/setup.sh go postgresql prometheus alertmanager
+	@$(TIMED) $(GO) -C internal/demo/stack $(LONG) -parallel 3 -timeout 20m -v -run '^TestEpisodes'
 
 # The engine is in a separate module, because it needs about 100 others. The linter runs go vet.
 PROMETHEUS_3 = tools/prometheus3

@@ -39,18 +39,22 @@ func witnessRecords() []record {
 			  and last_over_time(leader_lock_last_gap_end_timestamp_seconds{lock="background-leader"}[$recent])
 			    > time() - ` + seconds + `
 			)`},
-		{episode, seenBy("replicas", "gap"), "The same, as the replicas saw it. They see it while the database is down too.",
+		{
+			episode, seenBy("replicas", "gap"), "The same, as the replicas saw it. They see it while the database is down too.",
 			between(predecessorEnd, successorStart) + `
 			# No term is missing in between.
 			and ` + predecessorEnd + `
-			  > ignoring (handover) group_left () background_leader:terms_known_since:timestamp`},
-		{episode, seenBy("replicas", "overlap"), "The length of an overlap that has just ended.",
+			  > ignoring (handover) group_left () background_leader:terms_known_since:timestamp`,
+		},
+		{
+			episode, seenBy("replicas", "overlap"), "The length of an overlap that has just ended.",
 			between(successorStart, predecessorEnd) + `
 			# Two terms with the same start are one term whose label instance has changed.
 			unless ignoring (handover) (
 			  ` + successorStart + `{handover="1"}
 			  == ignoring (handover) ` + successorStart + `{handover="2"}
-			)`},
+			)`,
+		},
 	}
 }
 

@@ -2,8 +2,8 @@ package alerts
 
 // unlessMissing ends the condition of an alert that would otherwise only repeat BackgroundLeaderMissing.
 func unlessMissing(labels string) string {
-	return "\n# Without a leader, the page names the reason.\nunless on (" + labels + ") background_leader:unled:replicas" +
-		unplanned
+	return "\n# Without a leader, the page names the reason.\n" +
+		"unless on (" + labels + ") background_leader:unled:replicas" + unplanned
 }
 
 // exporterAlerts check the session that holds the lock, and the exporter itself.

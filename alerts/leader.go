@@ -44,7 +44,8 @@ func leaderAlerts(p Params) []alert { //nolint:funlen // a table
 				"to start.",
 			summary: "No replica leads the background work of $election.",
 			description: "{{ if lt $value 0.0 -}}\n" +
-				"For at least $wait, no leader of $election has lasted $(" + string(survival) + "). The leaders may keep crashing.\n" +
+				"For at least $wait, no leader of $election has lasted $(" + string(survival) + "). " +
+				"The leaders may keep crashing.\n" +
 				"{{- else -}}\n" +
 				"For at least $wait, no replica of $election has led. Replicas that Prometheus scrapes: {{ $value }}.\n" +
 				"{{- end }}$holder$waiting$failure",

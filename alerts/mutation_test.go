@@ -29,8 +29,20 @@ func equivalentMutants() map[string]map[string]string {
 	)
 	lock := `matchers %d, {lock="background-leader"}, becomes `
 	labels := "labels %d, deployment, instance, loop, result, becomes "
+	episodes := func() map[string]string {
+		const recorded = "with the default threshold, no shorter episode is recorded"
+		return map[string]string{"comparison 1, >, becomes >=": recorded, "number 1, 5.5, becomes 4.5": recorded}
+	}
+	downtime := func() map[string]string {
+		const long = "the window is longer than one step"
+		return map[string]string{"step 1, 15s, becomes 7500ms": long, "step 1, 15s, becomes 30000ms": long}
+	}
+	exporterDown := downtime()
+	exporterDown["range 1, 40s, becomes 80000ms"] = "after 40s without replicas, nobody leads"
 	return map[string]map[string]string{
 		"BackgroundLeaderMissing": {
+			"number 5, 0, becomes -1":       "any negative value selects the description",
+			"number 6, 1, becomes 2":        "any negative value selects the description",
 			"range 3, 40s, becomes 20000ms": "the first operand has a value until then",
 			"step 1, 15s, becomes 7500ms":   "the window is longer than one step",
 		},
@@ -41,12 +53,13 @@ func equivalentMutants() map[string]map[string]string {
 			"step 1, 15s, becomes 7500ms":  "replicas live longer than one step",
 			"step 1, 15s, becomes 30000ms": "replicas live longer than one step",
 		},
-		"LeaderExporterTargetDown": {
-			"labels 2, deployment, election, becomes deployment": "the operands match by deployment only",
-		},
-		"LeaderExporterOnStandby": {
-			"labels 2, deployment, election, becomes deployment": "the operands match by deployment only",
-		},
+		"BackgroundLeaderGap":            episodes(),
+		"BackgroundLeaderOverlap":        episodes(),
+		"BackgroundLeaderHeartbeatStale": downtime(),
+		"BackgroundLeaderForeignHolder":  downtime(),
+		"LeaderExporterTargetDown":       downtime(),
+		"LeaderExporterOnStandby":        downtime(),
+		"LeaderExporterDown":             exporterDown,
 		"BackgroundLoopFailing": {
 			"comparison 2, >, becomes >=":                         whole,
 			fmt.Sprintf(labels, 4) + "deployment, instance, loop": oneIsOne,
@@ -113,10 +126,10 @@ func survivors(t *testing.T, alert string, mutants []mutant) map[int]bool {
 	if out, err := promtool(t, "check", "rules", writeMutants(t, dir, mutants, alive)); err != nil {
 		removeDetected(out)
 	}
-	for _, file := range testFiles(t, alert) {
+	for _, suite := range smallSuites(t, alert) {
 		for len(alive) > 0 {
 			writeMutants(t, dir, mutants, alive)
-			out, err := promtool(t, "test", "rules", writeTests(t, dir, file, alert, alive))
+			out, err := promtool(t, "test", "rules", writeTests(t, dir, suite, alert, alive))
 			before := len(alive)
 			removeDetected(out)
 			if err != nil && len(alive) == before {
@@ -131,11 +144,31 @@ func survivors(t *testing.T, alert string, mutants []mutant) map[int]bool {
 	return alive
 }
 
+// smallSuites splits the tests of the alert, so that later tests run without the mutants that earlier ones detected.
+func smallSuites(t *testing.T, alert string) (suites [][]byte) {
+	t.Helper()
+	for _, file := range testFiles(t, alert) {
+		var suite map[string]any
+		if err := yaml.Unmarshal([]byte(readFile(t, file)), &suite); err != nil {
+			t.Fatal(err)
+		}
+		for tests := range slices.Chunk(suite["tests"].([]any), 3) {
+			suite["tests"] = tests
+			content, err := yaml.Marshal(suite)
+			if err != nil {
+				t.Fatal(err)
+			}
+			suites = append(suites, content)
+		}
+	}
+	return suites
+}
+
 func writeMutants(t *testing.T, dir string, mutants []mutant, alive map[int]bool) string {
 	t.Helper()
 	alert := mutants[0].rule.Alert
-	group := shippedGroup{Name: "mutated", Rules: slices.DeleteFunc(
-		rulesFor(t, alerts.Params{}, readFile(t, testFiles(t, alert)[0])), func(r shippedRule) bool { return r.Alert == alert })}
+	needed := rulesFor(t, alerts.Params{}, readFile(t, testFiles(t, alert)[0]))
+	group := shippedGroup{"mutated", slices.DeleteFunc(needed, func(r shippedRule) bool { return r.Alert == alert })}
 	for _, i := range slices.Sorted(maps.Keys(alive)) {
 		rule := mutants[i].rule
 		rule.Alert += "__" + strconv.Itoa(i)
@@ -155,12 +188,8 @@ func writeMutants(t *testing.T, dir string, mutants []mutant, alive map[int]bool
 }
 
 // writeTests writes the test file with a copy of each expectation for each mutant.
-func writeTests(t *testing.T, dir, file, alert string, alive map[int]bool) string {
+func writeTests(t *testing.T, dir string, content []byte, alert string, alive map[int]bool) string {
 	t.Helper()
-	content, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var suite map[string]any
 	if err := yaml.Unmarshal(content, &suite); err != nil {
 		t.Fatal(err)
@@ -185,11 +214,11 @@ func writeTests(t *testing.T, dir, file, alert string, alive map[int]bool) strin
 			test[kind] = forAll
 		}
 	}
-	content, err = yaml.Marshal(suite)
+	content, err := yaml.Marshal(suite)
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(dir, filepath.Base(file))
+	path := filepath.Join(dir, "test.yaml")
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -56,9 +56,13 @@ func handoverRecords(n int) []record {
 	labels := map[string]string{"handover": fmt.Sprint(n)}
 	which := map[int]string{1: "The last handover", 2: "The handover before"}[n]
 	return []record{
-		{"background_leader:successor_start:timestamp", labels, which + ": when the new term began.",
-			fmt.Sprintf(latest, n, "start")},
-		{"background_leader:predecessor_end:timestamp", labels, which + ": when the old term ended.",
-			fmt.Sprintf(latest+"\nand count by (deployment, election) ("+terms+") > %d", n+1, "end", "end", n)},
+		{
+			"background_leader:successor_start:timestamp", labels, which + ": when the new term began.",
+			fmt.Sprintf(latest, n, "start"),
+		},
+		{
+			"background_leader:predecessor_end:timestamp", labels, which + ": when the old term ended.",
+			fmt.Sprintf(latest+"\nand count by (deployment, election) ("+terms+") > %d", n+1, "end", "end", n),
+		},
 	}
 }

@@ -30,7 +30,8 @@ func TestEpisodesAreFlaggedWithTheirLength(t *testing.T) {
 	var trials []trial
 	add := func(name string, inject cause, flags ...string) {
 		trials = append(trials, trial{
-			scenario{name: fmt.Sprint(name, "_", len(trials)), ownServer: name == "restart"}, flags,
+			scenario{name: fmt.Sprint(name, "_", len(trials)), ownServer: name == "restart"},
+			flags,
 			func(t *testing.T, d *probed) { d.flagEpisodes(t, inject, name == "partition") },
 		})
 	}

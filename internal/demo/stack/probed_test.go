@@ -158,7 +158,7 @@ func (d *probed) handOver(t *testing.T, cause func(leader, standby replicaProces
 	cause(leader, standby)
 	d.await(t, "a handover in "+d.name, func() (bool, string) { return len(d.handovers(t)) > before, "" })
 	d.proxies[leader.name].Heal()
-	if d.running[leader.name] == nil || d.testDeployment.fault() != nil {
+	if d.running[leader.name] == nil || d.fault() != nil {
 		d.launchProbe(t, leader)
 	}
 	return d.handovers(t)[before]
