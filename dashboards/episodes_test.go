@@ -103,7 +103,7 @@ func TestShareComesFromMeasuredSeconds(t *testing.T) {
 	})
 }
 
-func TestEpisodesAreCountedAndMeasured(t *testing.T) {
+func TestGapsAndOverlapsAreCountedAndMeasured(t *testing.T) {
 	t.Parallel()
 	terms := []series{{`background_leader:terms_known_until:timestamp{deployment="demo"}`, "0+60x60"}}
 	one := gaps("0x29 1x30", "0x29 9x30")
