@@ -14,7 +14,7 @@ import (
 // declareRules declares the flags of rules. The defaults are in package alerts.
 func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 	flags.Var((*duration)(&r.CheckInterval), "check-interval",
-		"Check interval of the replicas. Default: check_interval in the file, or 5s.")
+		"Check interval of the replicas. Default: the longest one in the configuration, or 5s.")
 	flags.Var((*duration)(&r.ScrapeInterval), "scrape-interval",
 		"How often Prometheus scrapes replicas and exporter. If they differ, the longer interval. Default: 15s.")
 	flags.Var((*duration)(&r.ScrapeTimeout), "scrape-timeout",
@@ -43,12 +43,11 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 
 // printRules prints the alert rules, and returns the exit code.
 func (p *program) printRules(context.Context) int {
-	if p.rules.CheckInterval == 0 && p.targets.File != "" {
-		c, err := config.Load(p.targets.File)
-		if err != nil {
+	if p.rules.CheckInterval == 0 {
+		var err error
+		if p.rules.CheckInterval, err = config.LongestCheckInterval(p.targets.File, p.rules.Lock); err != nil {
 			return p.invalid(err)
 		}
-		p.rules.CheckInterval = c.CheckInterval
 	}
 	file, err := alerts.Rules(p.rules)
 	if err != nil {

@@ -87,24 +87,8 @@ func lockFromEnvironment() (lockwatch.Lock, error) {
 			return lock, fmt.Errorf("%s: %w", keyVariable, err)
 		}
 	}
-	if text := os.Getenv(intervalVariable); text != "" {
-		if lock.CheckInterval, err = parseCheckInterval(text); err != nil {
-			return lock, fmt.Errorf("%s: %q: %w", intervalVariable, text, err)
-		}
-	}
-	return lock, nil
-}
-
-// parseCheckInterval reads the check interval of a lock.
-func parseCheckInterval(text string) (time.Duration, error) {
-	if text = strings.TrimSpace(text); strings.EqualFold(text, "none") {
-		return lockwatch.NoHeartbeat, nil
-	}
-	interval, err := time.ParseDuration(text)
-	if err != nil || interval < time.Millisecond {
-		return 0, errors.New("want a duration of 1ms or more, such as 5s, or none if the leader sends no heartbeat")
-	}
-	return interval, nil
+	lock.CheckInterval, err = checkIntervalFromEnvironment()
+	return lock, err
 }
 
 // lockOf returns the lock of the election with this name. The default election has none.
