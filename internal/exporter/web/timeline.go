@@ -113,7 +113,7 @@ func (t timeline) describe(gap status.Period) string {
 	if !gap.To.Before(t.To) {
 		length += " so far"
 	}
-	return fmt.Sprintf("Gap of %s, from %s: %s.", length, formatTime(gap.From), cause(gap))
+	return fmt.Sprintf("Gap of at least %s, from %s: %s.", length, formatTime(gap.From), cause(gap))
 }
 
 func cause(gap status.Period) string {

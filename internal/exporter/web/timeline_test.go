@@ -80,7 +80,7 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		}{
 			"free": {
 				past("free", a, gapOf("free", 40, 0)), nobody, "term 0+600, gap 600+400",
-				"Gap of 40.0 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
+				"Gap of at least 40.0 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
 			},
 			"psql holds the lock": {
 				past("no_replica", a, termOf("psql", 30, 0), gapOf("no_replica", 40, 0)),
@@ -92,7 +92,7 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 			},
 			"psql outlasts a restart of the exporter": {
 				past("no_replica", a, termOf("psql", 40, 0), gapOf("no_replica", 5, 0)),
-				nobody, "term 0+600, gap 600+400", "Gap of 40.0 seconds so far",
+				nobody, "term 0+600, gap 600+400", "Gap of at least 40.0 seconds so far",
 			},
 			"prepared": {
 				past("prepared", a, termOf("prepared", 30, 0), gapOf("prepared", 40, 0)),
@@ -110,14 +110,15 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 			},
 			"silent for a while": {
 				past("leads", termOf("b", 100, 0), gapOf("silent", 40, 20)),
-				leads, "term 0+600, term 800+200, gap 600+200", "Gap of 20.0 seconds, from",
+				leads, "term 0+600, term 800+200, gap 600+200", "Gap of at least 20.0 seconds, from",
 			},
 			"free after unknown time": {
 				past("free", a, gapOf("free", 10, 0)), "bad: Nobody leads, for at least 10 seconds; last: a",
-				"term 0+600, unknown 600+300, gap 900+100", "Gap of 10.0 seconds so far",
+				"term 0+600, unknown 600+300, gap 900+100", "Gap of at least 10.0 seconds so far",
 			},
 			"free after a missed poll": {
-				past("free", termOf("a", 100, 42), gapOf("free", 40, 0)), nobody, "term 0+580, gap 600+400", "Gap of 40.0 seconds",
+				past("free", termOf("a", 100, 42), gapOf("free", 40, 0)), nobody, "term 0+580, gap 600+400",
+				"Gap of at least 40.0 seconds",
 			},
 			"only the history knows psql": {
 				past("", a, termOf("psql", 40, 20)), "unsure: Unknown who leads; last: a",
@@ -132,7 +133,7 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 			},
 			"a short gap in a long day": {
 				past("leads", termOf("a", 100_000, 27), gapOf("free", 27, 21), b),
-				leads, "term 0+999, term 999+1, gap 993+7", "Gap of 6.0 seconds, from",
+				leads, "term 0+999, term 999+1, gap 993+7", "Gap of at least 6.0 seconds, from",
 			},
 			"nothing is known": {past(""), "unsure: Unknown who leads", "", "Show the last 1 hour 24 hours 7 days"},
 		} {
@@ -179,7 +180,7 @@ func TestPageListsTheNewestGapsAndDrawsAll(t *testing.T) {
 		events = append(events, gapOf("silent", 100*i, 90*i))
 	}
 	r.poll(t, "one", past("leads", events...))
-	list := regexp.MustCompile(`"gaps">\n<li>Gap of 10\..*\n(<li>Gap.*\n){4}<li>And 2 more`)
+	list := regexp.MustCompile(`"gaps">\n<li>Gap of at least 10\..*\n(<li>Gap.*\n){4}<li>And 2 more`)
 	if page := r.get("/").Body.String(); !list.MatchString(page) || strings.Count(r.bars("/"), "gap") != 7 {
 		t.Errorf("want 5 gaps in the list and 7 on the timeline:\n%s", page)
 	}
