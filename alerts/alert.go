@@ -29,7 +29,6 @@ import (
 //	$scrape      the scrape interval
 //	$handover    the longest healthy handover in seconds
 //	$threshold   the longest episode without a warning, in seconds
-//	$instant     an offset that leaves out only the current evaluation
 //	$(F)         the value of the formula F; $seconds(F) is the same in seconds
 //
 // Tabs in the expression only indent the Go code.
@@ -123,7 +122,6 @@ func (a alert) filler(p Params) func(string) string {
 		"$scrape", model.Duration(p.ScrapeInterval).String(),
 		"$handover", fmt.Sprint(p.longestHandover().Seconds()),
 		"$threshold", fmt.Sprint(p.threshold().Seconds()),
-		"$instant", model.Duration(max(time.Millisecond, p.EvaluationInterval/3)).String(),
 	)
 	return func(text string) string {
 		return placeholders.Replace(inlineFormula.ReplaceAllStringFunc(text, func(placeholder string) string {

@@ -67,15 +67,20 @@ groups:
                 - resets(leader_lock_terms_total{lock="background-leader"}[8m])
               )
               or sum by (deployment, election) (max by (deployment, election, instance) (
-                changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[8m])
+                # A new series is one term more.
+                (
+                  changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[8m]) + 1
+                  unless plexsphere_background_leader_term_start_timestamp_seconds{ago="0"} offset 8m
+                )
+                or changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[8m])
               ))
             )
             > 1.5 + (
               max_over_time(count by (deployment, election) (max by (deployment, election, instance) (plexsphere_background_leader))[8m:15s])
-              # Without the replicas' metrics, each holder counts as one replica.
-              or count by (deployment, election) (count by (deployment, election, application_name, client_addr) (
+              # Without the replicas' metrics, each holder counts as one replica, up to ten.
+              or clamp_max(count by (deployment, election) (count by (deployment, election, application_name, client_addr) (
                 count_over_time(leader_lock_holder_info{lock="background-leader"}[8m])
-              ))
+              )), 10)
             )
           )
           # No leader has survived.
@@ -195,7 +200,11 @@ groups:
         labels:
           kind: overlap
           witness: replicas
-      # For the dashboards: when each of these episodes ended, by the clock of Prometheus.
+      # What the next rule recorded in earlier evaluations.
+      - record: background_leader:earlier_episode_end:timestamp
+        expr: |
+          max_over_time(background_leader:episode_end:timestamp[3m5s])
+      # When each of these episodes ended, by the clock of Prometheus.
       - record: background_leader:episode_end:timestamp
         expr: |
           (
@@ -222,9 +231,7 @@ groups:
           sum by (deployment, election, kind, witness) (
             background_leader:episode:seconds and background_leader:episode_end:timestamp
             unless background_leader:episode_end:timestamp < on (deployment, election, kind, witness) group_left ()
-              max by (deployment, election, kind, witness) (
-                max_over_time(background_leader:episode_end:timestamp[3m5s] offset 5s)
-              ) + 5
+              max by (deployment, election, kind, witness) (background_leader:earlier_episode_end:timestamp) + 5
           )
       # For the dashboards: episodes that no witness has reported before.
       - record: background_leader:new_episodes:count
@@ -232,9 +239,7 @@ groups:
           max by (deployment, election, kind) (count by (deployment, election, kind, witness) (
             background_leader:episode_end:timestamp
             unless background_leader:episode_end:timestamp < on (deployment, election, kind) group_left ()
-              max by (deployment, election, kind) (
-                max_over_time(background_leader:episode_end:timestamp[3m5s] offset 5s)
-              ) + 5
+              max by (deployment, election, kind) (background_leader:earlier_episode_end:timestamp) + 5
           ))
       # The length of a gap that needs a warning.
       - record: background_leader:unpaged_gap:seconds
@@ -243,7 +248,15 @@ groups:
           # It has not paged. A page that is resolved within the group_wait of Alertmanager reaches nobody.
           unless on (deployment, election) (
             ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"}
-            or count_over_time(ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"}[3m5s]) > 2
+            or (
+              count_over_time(ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"}[3m5s]) > 2
+              # An episode that ends after the page is another one.
+              unless on (deployment, election)
+                max by (deployment, election) (background_leader:episode_end:timestamp{kind="gap"}) - 30
+                > max by (deployment, election) (max_over_time(
+                  timestamp(ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"})[3m5s:15s]
+                ))
+            )
           )
           # It was no planned downtime.
           unless on (deployment)
@@ -272,7 +285,15 @@ groups:
           # It has not paged. A page that is resolved within the group_wait of Alertmanager reaches nobody.
           unless on (deployment, election) (
             ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"}
-            or count_over_time(ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"}[3m5s]) > 2
+            or (
+              count_over_time(ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"}[3m5s]) > 2
+              # An episode that ends after the page is another one.
+              unless on (deployment, election)
+                max by (deployment, election) (background_leader:episode_end:timestamp{kind="overlap"}) - 30
+                > max by (deployment, election) (max_over_time(
+                  timestamp(ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"})[3m5s:15s]
+                ))
+            )
           )
       # 1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than 2 S + T.
       - record: background_leader:exactly_one:bool
@@ -320,11 +341,11 @@ groups:
               # No replica has claimed to lead in a recent scrape.
               unless max by (deployment, election) (max_over_time(plexsphere_background_leader[40s])) == 1
             )
-            # Leaders keep crashing. The value -1 selects the description.
+            # Leaders keep crashing. The values -1 and -2 select the description.
             or (0 * background_leader:crashing:terms - 1)
             or (
               # The alert stays until a leader survives.
-              0 * (background_leader:term_age:seconds < 60) - 1
+              0 * (background_leader:term_age:seconds < 60) - 2
               and on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
             )
           )
@@ -336,7 +357,9 @@ groups:
         annotations:
           summary: No replica leads the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
-            {{ if lt $value 0.0 -}}
+            {{ if eq $value -2.0 -}}
+            For at least 1m5s, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} had no lasting leader. A new one has begun, and the alert ends when it has lasted 1m.
+            {{- else if eq $value -1.0 -}}
             For at least 1m5s, no leader of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 1m. The leaders may keep crashing.
             {{- else -}}
             For at least 1m5s, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has led. Replicas that Prometheus scrapes: {{ $value }}.

@@ -44,7 +44,7 @@ func warningRecords(p Params) []record {
 		{
 			name: "background_leader:unpaged_gap:seconds", comment: "The length of a gap that needs a warning.",
 			expr: `max by (deployment, election) (` + episode + `{kind="gap"})` +
-				unlessPaged(p, "BackgroundLeaderMissing|BackgroundLeaderPhantom") + `
+				unlessPaged(p, "gap", "BackgroundLeaderMissing|BackgroundLeaderPhantom") + `
 				# It was no planned downtime.
 				unless on (deployment)
 				  max_over_time(background_leader_planned_downtime[$(` + string(handover+" + "+fresh) + `):$scrape]) == 1`,
@@ -52,14 +52,14 @@ func warningRecords(p Params) []record {
 		{
 			name: "background_leader:unpaged_overlap:seconds", comment: "The length of an overlap that needs a warning.",
 			expr: "max by (deployment, election) (" + indent("\n"+episode+`{kind="overlap"}`+sampledOverlap(p)) + "\n)" +
-				unlessPaged(p, "BackgroundLeaderMultiple"),
+				unlessPaged(p, "overlap", "BackgroundLeaderMultiple"),
 		},
 	}
 }
 
 // unlessPaged excludes the episodes for which one of these alerts has paged. Grafana has no series ALERTS, so there
 // only the length can tell.
-func unlessPaged(p Params, pages string) string {
+func unlessPaged(p Params, kind, pages string) string {
 	if p.Format == FormatGrafana {
 		return "\n# A longer one has paged.\n< $seconds(" + string(recent+" + "+handover) + " + 2 E + W)"
 	}
@@ -67,8 +67,17 @@ func unlessPaged(p Params, pages string) string {
 		# It has not paged. A page that is resolved within the group_wait of Alertmanager reaches nobody.
 		unless on (deployment, election) (
 		  %[1]s
-		  or count_over_time(%[1]s[$(%s)]) > %d
-		)`, `ALERTS{alertname=~"`+pages+`",alertstate="firing"}`, remembered, p.GroupWait/p.EvaluationInterval)
+		  or (
+		    count_over_time(%[1]s[$(%[2]s)]) > %[3]d
+		    # An episode that ends after the page is another one.
+		    unless on (deployment, election)
+		      max by (deployment, election) (%[4]s{kind=%[5]q}) - $seconds(S + E)
+		      > max by (deployment, election) (max_over_time(
+		        timestamp(%[1]s)[$(%[2]s):$(E)]
+		      ))
+		  )
+		)`, `ALERTS{alertname=~"`+pages+`",alertstate="firing"}`, remembered, p.GroupWait/p.EvaluationInterval,
+		episodeEnd, kind)
 }
 
 // sampledOverlap finds overlaps of replicas that have only the gauge. Two replicas that claim to lead in the same n

@@ -8,6 +8,7 @@ import "slices"
 const (
 	episode        = "background_leader:episode:seconds"
 	episodeEnd     = "background_leader:episode_end:timestamp"
+	earlierEnd     = "background_leader:earlier_episode_end:timestamp"
 	successorStart = "background_leader:successor_start:timestamp"
 	predecessorEnd = "background_leader:predecessor_end:timestamp"
 )
@@ -64,12 +65,14 @@ func countRecords() []record {
 	isNew := func(labels string) string {
 		return `
 		  unless ` + episodeEnd + ` < on (` + labels + `) group_left ()
-		    max by (` + labels + `) (
-		      max_over_time(` + episodeEnd + `[$(` + string(remembered) + `)] offset $instant)
-		    ) + $interval`
+		    max by (` + labels + `) (` + earlierEnd + `) + $interval`
 	}
 	return []record{
-		{episodeEnd, nil, "For the dashboards: when each of these episodes ended, by the clock of Prometheus.", `
+		{
+			earlierEnd, nil, "What the next rule recorded in earlier evaluations.",
+			"max_over_time(" + episodeEnd + "[$(" + string(remembered) + ")])",
+		},
+		{episodeEnd, nil, "When each of these episodes ended, by the clock of Prometheus.", `
 			(
 			  # "0 *" keeps only the labels of the episode.
 			  0 * ` + episode + `{witness="exporter"} + on (deployment, election) group_left ()

@@ -43,7 +43,10 @@ func leaderAlerts(p Params) []alert { //nolint:funlen // a table
 			reason: "A new leader takes over within 5 check intervals. After planned downtime, replicas also have the window " +
 				"to start.",
 			summary: "No replica leads the background work of $election.",
-			description: "{{ if lt $value 0.0 -}}\n" +
+			description: "{{ if eq $value -2.0 -}}\n" +
+				"For at least $wait, $election had no lasting leader. A new one has begun, and the alert ends when it has " +
+				"lasted $(" + string(survival) + ").\n" +
+				"{{- else if eq $value -1.0 -}}\n" +
 				"For at least $wait, no leader of $election has lasted $(" + string(survival) + "). " +
 				"The leaders may keep crashing.\n" +
 				"{{- else -}}\n" +

@@ -31,7 +31,7 @@ func missing(p Params) string {
 	stays := `
 	or (
 	  # The alert stays until a leader survives.
-	  0 * (background_leader:term_age:seconds < $seconds(` + string(survival) + `)) - 1
+	  0 * (background_leader:term_age:seconds < $seconds(` + string(survival) + `)) - 2
 	  and on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
 	)`
 	if p.Format == FormatGrafana { // it has no series ALERTS
@@ -39,13 +39,14 @@ func missing(p Params) string {
 	}
 	return "max by (deployment, election) (" + indent("\n("+indent(unled)+`
 	)
-	# Leaders keep crashing. The value -1 selects the description.
+	# Leaders keep crashing. The values -1 and -2 select the description.
 	or (0 * background_leader:crashing:terms - 1)`+stays) + "\n)" + unplanned
 }
 
 // leaderRecords tell whether there is a leader, and whether it lasts.
 func leaderRecords() []record { //nolint:funlen // a table
 	const unstable, counted = "$(max(48 CI, 8 S))", "$(max(96 CI, 16 S))"
+	const start = `plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}`
 	return []record{
 		{
 			name: "background_leader:unled:replicas", expr: unled,
@@ -89,15 +90,20 @@ func leaderRecords() []record { //nolint:funlen // a table
 				      - resets(leader_lock_terms_total{lock="background-leader"}[` + counted + `])
 				    )
 				    or sum by (deployment, election) (max by (deployment, election, instance) (
-				      changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[` + counted + `])
+				      # A new series is one term more.
+				      (
+				        changes(` + start + `[` + counted + `]) + 1
+				        unless ` + start + ` offset ` + counted + `
+				      )
+				      or changes(` + start + `[` + counted + `])
 				    ))
 				  )
 				  > 1.5 + (
 				    max_over_time(` + replicas + `[` + counted + `:$scrape])
-				    # Without the replicas' metrics, each holder counts as one replica.
-				    or count by (deployment, election) (count by (deployment, election, application_name, client_addr) (
+				    # Without the replicas' metrics, each holder counts as one replica, up to ten.
+				    or clamp_max(count by (deployment, election) (count by (deployment, election, application_name, client_addr) (
 				      count_over_time(leader_lock_holder_info{lock="background-leader"}[` + counted + `])
-				    ))
+				    )), 10)
 				  )
 				)
 				# No leader has survived.

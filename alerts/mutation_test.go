@@ -41,8 +41,6 @@ func equivalentMutants() map[string]map[string]string {
 	exporterDown["range 1, 40s, becomes 80000ms"] = "after 40s without replicas, nobody leads"
 	return map[string]map[string]string{
 		"BackgroundLeaderMissing": {
-			"number 5, 0, becomes -1":       "any negative value selects the description",
-			"number 6, 1, becomes 2":        "any negative value selects the description",
 			"range 3, 40s, becomes 20000ms": "the first operand has a value until then",
 			"step 1, 15s, becomes 7500ms":   "the window is longer than one step",
 		},

@@ -349,3 +349,16 @@ tests:
       - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderGap", alertstate="firing"})
         eval_time: 390s
         exp_samples: [{labels: '{deployment="prod"}', value: 1}]
+  - name: another gap soon after a page
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1 0x12 1x36'}
+      - {series: 'leader_lock_last_gap_seconds{deployment="prod", lock="background-leader"}', values: '0x13 200x1 6x34'}
+      - {series: 'leader_lock_last_gap_end_timestamp_seconds{deployment="prod", lock="background-leader"}', values: '0x13 205x1 235x34'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="BackgroundLeaderGap", alertstate="firing"}[1h])
+        eval_time: 225s
+        exp_samples: []
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderGap", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

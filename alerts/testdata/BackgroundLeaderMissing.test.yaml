@@ -404,7 +404,7 @@ tests:
           - exp_labels: {severity: critical, deployment: prod}
             exp_annotations:
               summary: No replica leads the background work of deployment prod.
-              description: For at least 1m5s, no leader of deployment prod has lasted 1m. The leaders may keep crashing.
+              description: For at least 1m5s, deployment prod had no lasting leader. A new one has begun, and the alert ends when it has lasted 1m.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
     promql_expr_test:
       - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"})
@@ -431,7 +431,7 @@ tests:
       - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="a", ago="0"}', values: '0+15x50'}
       - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="a", ago="0"}', values: '3+15x50'}
     alert_rule_test:
-      - eval_time: 110s
+      - eval_time: 95s
         alertname: BackgroundLeaderMissing
         exp_alerts:
           - exp_labels: {severity: critical, deployment: prod}
@@ -441,7 +441,7 @@ tests:
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1h])
-        eval_time: 100s
+        eval_time: 85s
         exp_samples: []
   - name: a replica leads again and again without a crash
     interval: 15s
@@ -457,3 +457,31 @@ tests:
       - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1h])
         eval_time: 3m
         exp_samples: []
+  - name: each leader crashes, and returns under another name
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r1"}', values: '_x1 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r1", ago="0"}', values: '_x1 12 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r1", ago="0"}', values: '_x1 15 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r2"}', values: '_x2 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r2", ago="0"}', values: '_x2 27 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r2", ago="0"}', values: '_x2 30 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r3"}', values: '_x3 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r3", ago="0"}', values: '_x3 42 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r3", ago="0"}', values: '_x3 45 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r4"}', values: '_x4 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r4", ago="0"}', values: '_x4 57 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r4", ago="0"}', values: '_x4 60 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r5"}', values: '_x5 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r5", ago="0"}', values: '_x5 72 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r5", ago="0"}', values: '_x5 75 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r6"}', values: '_x6 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r6", ago="0"}', values: '_x6 87 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r6", ago="0"}', values: '_x6 90 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="r7"}', values: '_x7 1 stale'}
+      - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="r7", ago="0"}', values: '_x7 102 stale'}
+      - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="r7", ago="0"}', values: '_x7 105 stale'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

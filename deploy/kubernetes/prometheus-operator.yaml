@@ -92,15 +92,20 @@ spec:
                   - resets(leader_lock_terms_total{lock="background-leader"}[8m])
                 )
                 or sum by (deployment, election) (max by (deployment, election, instance) (
-                  changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[8m])
+                  # A new series is one term more.
+                  (
+                    changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[8m]) + 1
+                    unless plexsphere_background_leader_term_start_timestamp_seconds{ago="0"} offset 8m
+                  )
+                  or changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}[8m])
                 ))
               )
               > 1.5 + (
                 max_over_time(count by (deployment, election) (max by (deployment, election, instance) (plexsphere_background_leader))[8m:30s])
-                # Without the replicas' metrics, each holder counts as one replica.
-                or count by (deployment, election) (count by (deployment, election, application_name, client_addr) (
+                # Without the replicas' metrics, each holder counts as one replica, up to ten.
+                or clamp_max(count by (deployment, election) (count by (deployment, election, application_name, client_addr) (
                   count_over_time(leader_lock_holder_info{lock="background-leader"}[8m])
-                ))
+                )), 10)
               )
             )
             # No leader has survived.
@@ -220,7 +225,11 @@ spec:
           labels:
             kind: overlap
             witness: replicas
-        # For the dashboards: when each of these episodes ended, by the clock of Prometheus.
+        # What the next rule recorded in earlier evaluations.
+        - record: background_leader:earlier_episode_end:timestamp
+          expr: |
+            max_over_time(background_leader:episode_end:timestamp[5m20s])
+        # When each of these episodes ended, by the clock of Prometheus.
         - record: background_leader:episode_end:timestamp
           expr: |
             (
@@ -247,9 +256,7 @@ spec:
             sum by (deployment, election, kind, witness) (
               background_leader:episode:seconds and background_leader:episode_end:timestamp
               unless background_leader:episode_end:timestamp < on (deployment, election, kind, witness) group_left ()
-                max by (deployment, election, kind, witness) (
-                  max_over_time(background_leader:episode_end:timestamp[5m20s] offset 10s)
-                ) + 5
+                max by (deployment, election, kind, witness) (background_leader:earlier_episode_end:timestamp) + 5
             )
         # For the dashboards: episodes that no witness has reported before.
         - record: background_leader:new_episodes:count
@@ -257,9 +264,7 @@ spec:
             max by (deployment, election, kind) (count by (deployment, election, kind, witness) (
               background_leader:episode_end:timestamp
               unless background_leader:episode_end:timestamp < on (deployment, election, kind) group_left ()
-                max by (deployment, election, kind) (
-                  max_over_time(background_leader:episode_end:timestamp[5m20s] offset 10s)
-                ) + 5
+                max by (deployment, election, kind) (background_leader:earlier_episode_end:timestamp) + 5
             ))
         # The length of a gap that needs a warning.
         - record: background_leader:unpaged_gap:seconds
@@ -268,7 +273,15 @@ spec:
             # It has not paged. A page that is resolved within the group_wait of Alertmanager reaches nobody.
             unless on (deployment, election) (
               ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"}
-              or count_over_time(ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"}[5m20s]) > 1
+              or (
+                count_over_time(ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"}[5m20s]) > 1
+                # An episode that ends after the page is another one.
+                unless on (deployment, election)
+                  max by (deployment, election) (background_leader:episode_end:timestamp{kind="gap"}) - 60
+                  > max by (deployment, election) (max_over_time(
+                    timestamp(ALERTS{alertname=~"BackgroundLeaderMissing|BackgroundLeaderPhantom",alertstate="firing"})[5m20s:30s]
+                  ))
+              )
             )
             # It was no planned downtime.
             unless on (deployment)
@@ -297,7 +310,15 @@ spec:
             # It has not paged. A page that is resolved within the group_wait of Alertmanager reaches nobody.
             unless on (deployment, election) (
               ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"}
-              or count_over_time(ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"}[5m20s]) > 1
+              or (
+                count_over_time(ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"}[5m20s]) > 1
+                # An episode that ends after the page is another one.
+                unless on (deployment, election)
+                  max by (deployment, election) (background_leader:episode_end:timestamp{kind="overlap"}) - 60
+                  > max by (deployment, election) (max_over_time(
+                    timestamp(ALERTS{alertname=~"BackgroundLeaderMultiple",alertstate="firing"})[5m20s:30s]
+                  ))
+              )
             )
         # 1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than 2 S + T.
         - record: background_leader:exactly_one:bool
@@ -345,11 +366,11 @@ spec:
                 # No replica has claimed to lead in a recent scrape.
                 unless max by (deployment, election) (max_over_time(plexsphere_background_leader[1m10s])) == 1
               )
-              # Leaders keep crashing. The value -1 selects the description.
+              # Leaders keep crashing. The values -1 and -2 select the description.
               or (0 * background_leader:crashing:terms - 1)
               or (
                 # The alert stays until a leader survives.
-                0 * (background_leader:term_age:seconds < 120) - 1
+                0 * (background_leader:term_age:seconds < 120) - 2
                 and on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
               )
             )
@@ -361,7 +382,9 @@ spec:
           annotations:
             summary: No replica leads the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
             description: |-
-              {{ if lt $value 0.0 -}}
+              {{ if eq $value -2.0 -}}
+              For at least 1m35s, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} had no lasting leader. A new one has begun, and the alert ends when it has lasted 2m.
+              {{- else if eq $value -1.0 -}}
               For at least 1m35s, no leader of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 2m. The leaders may keep crashing.
               {{- else -}}
               For at least 1m35s, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has led. Replicas that Prometheus scrapes: {{ $value }}.

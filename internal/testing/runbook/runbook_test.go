@@ -139,8 +139,8 @@ func TestRunbookQuotesTheAlert(t *testing.T) {
 	}
 	row := regexp.MustCompile(`(?m)^\| (?:… )?(.*?)(?: …|: 0)? \| \[.*\]\(#.*\) \|$`)
 	quotes := row.FindAllStringSubmatch(string(text), -1)
-	if len(quotes) != 6 {
-		t.Errorf("%d rows quote the alert, want 6", len(quotes))
+	if len(quotes) != 7 {
+		t.Errorf("%d rows quote the alert, want 7", len(quotes))
 	}
 	for _, quote := range quotes {
 		if !strings.Contains(string(rules), quote[1]) {
