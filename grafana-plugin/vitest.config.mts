@@ -10,8 +10,6 @@ export default defineConfig({
     server: { deps: { inline: [/@grafana\//] } },
     testTimeout: 20_000,
     silent: 'passed-only',
-    // Run both test files in one process, because loading the packages takes most of the time.
-    isolate: false,
     fileParallelism: false,
   },
 });
