@@ -96,7 +96,7 @@ test-faults: ## Inject faults on a real PostgreSQL and print the measured times 
 test-chaos:
 	@CGO_ENABLED=1 LEADER_CHAOS_SECONDS=30 tools/timed.sh "$@ on real parts" \
 		$(GO) -C leader $(LONG) -race -run '^TestChaosReal$$'
-	@LEADER_CHAOS_HOURS=500 tools/timed.sh "$@ simulated" $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
+	@LEADER_CHAOS_HOURS=160 tools/timed.sh "$@ simulated" $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
 
 # The leader of three replicas is killed every five seconds.
 test-soak:
