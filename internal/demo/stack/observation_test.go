@@ -16,7 +16,7 @@ import (
 func TestLongUnknownHolderIsNotNobody(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	d, err := newDeployment(t.TempDir(), "test", server.DSN("postgres"), Config{
-		Exporter: filepath.Join(demotest.Build(t), "leader-exporter"),
+		Exporter: filepath.Join(demotest.Build(t), "leader-exporter"), CheckInterval: time.Second,
 	})
 	if err != nil {
 		t.Fatal(err)
