@@ -32,7 +32,7 @@ type Config struct {
 	MaxBackoff time.Duration
 
 	// Restarts is the restart budget: how often a worker may be restarted within Window. A worker that fails after that is
-	// exhausted and is not restarted. Zero means DefaultRestarts. A negative value means no restarts.
+	// exhausted; see RetryExhausted. Zero means DefaultRestarts. A negative value means no restarts.
 	Restarts int
 
 	// Window is the period in which restarts count against the budget. Zero and negative values mean DefaultWindow, or a
@@ -49,10 +49,16 @@ type Config struct {
 	// the worker returns its connection.
 	StopTimeout time.Duration
 
-	// OnExhausted is called once for each exhausted worker, with the error of its last failure. Nil means no callback.
+	// RetryExhausted is how long an exhausted worker waits before it is tried again, without a limit on the attempts. It
+	// has recovered when an attempt returns nil or runs for this long: Ready passes, and the budget is whole again. Set
+	// it if a worker can fail for as long as a dependency is down. Zero and negative values mean no retries.
+	RetryExhausted time.Duration
+
+	// OnExhausted is called when a worker becomes exhausted, with the error of its last failure. Nil means no callback.
 	//
-	// Use it to give up leadership, for example with Elector.StepDown. The worker stays exhausted, so choose a cooldown
-	// that is longer than the life of the process.
+	// Without RetryExhausted, only a new process runs the worker again, so end the process here. With it, you can let
+	// another replica try: call Elector.StepDown with a cooldown of a few check intervals. After a long cooldown on each
+	// replica in turn, none would lead.
 	//
 	// The context is that of Run. The callback may block: it delays only the exhausted worker's goroutine. Calls for
 	// different workers may overlap. A panic in the callback is logged and counted as a panic of the worker.

@@ -9,7 +9,7 @@
 //	     │                             └─────────┘
 //	┌─────────┐ <─────────────────────────┘ after the backoff
 //	│ running │
-//	└─────────┘ ── error, panic, or Goexit, budget spent ──> exhausted: reported by Ready, never restarted
+//	└─────────┘ ── error, panic, or Goexit, budget spent ──> exhausted: reported by Ready; see RetryExhausted
 //	     │
 //	     └─────── nil ──> finished: never restarted
 //

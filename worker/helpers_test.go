@@ -75,7 +75,7 @@ func (s *supervised) requireMetrics(t *testing.T, name string, up, restarts, pan
 		name, help, kind string
 		value            int
 	}{
-		{"exhausted", "1 if the worker has used up its restart budget and is not restarted, else 0.", "gauge", exhausted},
+		{"exhausted", "1 if the worker has used up its restart budget and has not recovered, else 0.", "gauge", exhausted},
 		{"panics_total", "Failures of the worker by a panic or a call of runtime.Goexit.", "counter", panics},
 		{"restarts_total", "Restarts of the worker after a failure.", "counter", restarts},
 		{"up", "1 while the worker runs, 0 while it waits for a restart and when it is finished or exhausted.", "gauge", up},

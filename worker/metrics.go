@@ -22,7 +22,7 @@ func register(reg prometheus.Registerer) (*metrics, error) {
 		}, []string{"worker"}),
 		exhausted: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "plexsphere_worker_exhausted",
-			Help: "1 if the worker has used up its restart budget and is not restarted, else 0.",
+			Help: "1 if the worker has used up its restart budget and has not recovered, else 0.",
 		}, []string{"worker"}),
 		restarts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "plexsphere_worker_restarts_total",

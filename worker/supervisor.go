@@ -139,8 +139,8 @@ func (s *Supervisor) namesOf(chosen func(*worker) bool) []string {
 }
 
 // Ready is a readiness probe. It returns an error that names each exhausted worker with its last failure, or nil if
-// there is none. An exhausted worker is reported until the process ends. Ready never blocks and ignores ctx, which is
-// there to match the signature of other probes.
+// there is none. An exhausted worker is reported until it recovers; see Config.RetryExhausted. Ready never blocks and
+// ignores ctx, which is there to match the signature of other probes.
 func (s *Supervisor) Ready(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

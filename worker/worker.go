@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 )
 
@@ -17,32 +18,56 @@ type worker struct {
 	exhausted error // the last failure of an exhausted worker, else nil
 }
 
-// supervise runs the worker until ctx ends or the worker is finished or exhausted.
+// supervise runs the worker until ctx ends, or until the worker is finished or exhausted for good.
 func (s *Supervisor) supervise(ctx context.Context, w *worker) {
 	s.set(func() { w.alive = true })
 	defer s.set(func() { w.alive = false })
 	for ctx.Err() == nil {
-		err := s.attempt(ctx, w)
-		switch {
+		attempt, wait := s.attempt, s.config.RetryExhausted
+		if w.exhausted != nil {
+			attempt = s.retry
+		}
+		switch err := attempt(ctx, w); {
 		case ctx.Err() != nil:
 			s.logEnd(ctx, w, err)
 			return
 		case err == nil:
 			s.config.Logger.InfoContext(ctx, "background worker finished", slog.String("worker", w.name))
 			return
-		case !w.mayRestart(time.Now(), s.config):
+		case w.exhausted == nil && !w.mayRestart(time.Now(), s.config):
 			s.exhaust(ctx, w, err)
-			return
+		default:
+			if w.exhausted == nil {
+				wait = s.config.backoff(len(w.restarts))
+			}
+			s.config.Logger.WarnContext(ctx, "background worker failed",
+				slog.String("worker", w.name), slog.Any("error", err), slog.Duration("restart_in", wait))
 		}
-		wait := s.config.backoff(len(w.restarts))
-		s.config.Logger.WarnContext(ctx, "background worker failed",
-			slog.String("worker", w.name), slog.Any("error", err), slog.Duration("restart_in", wait))
-		if !sleep(ctx, wait) {
+		if wait <= 0 || !sleep(ctx, wait) {
 			return
 		}
 		w.restarts = append(w.restarts, time.Now())
 		s.metrics.restarts.WithLabelValues(w.name).Inc()
 	}
+}
+
+// retry is an attempt of an exhausted worker. The worker recovers if it finishes or lasts for Config.RetryExhausted.
+func (s *Supervisor) retry(ctx context.Context, w *worker) error {
+	w.restarts = nil
+	heal := sync.OnceFunc(func() {
+		s.set(func() { w.exhausted = nil })
+		s.metrics.exhausted.WithLabelValues(w.name).Set(0)
+		s.config.Logger.InfoContext(ctx, "background worker recovered", slog.String("worker", w.name))
+	})
+	timer := time.AfterFunc(s.config.RetryExhausted, heal)
+	err := s.attempt(ctx, w)
+	switch {
+	case !timer.Stop(), err == nil && ctx.Err() == nil:
+		heal() // waits for the timer's call
+	case ctx.Err() == nil:
+		s.set(func() { w.exhausted = err })
+	}
+	return err
 }
 
 // mayRestart reports whether the worker has restarts left. It drops the restarts that are older than Window.

@@ -1,0 +1,69 @@
+package worker_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/common/expfmt"
+
+	"github.com/plexsphere/leader-exporter/worker"
+)
+
+// W10: With retries, a worker heals after each long outage of a dependency. The probe fails until then.
+func TestExhaustedWorkerRecoversWhenRetried(t *testing.T) {
+	for name, finishes := range map[string]bool{"runs": false, "finishes": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var isDown atomic.Bool
+				var exhaustions atomic.Int64
+				s := newSupervised(t, worker.Config{
+					RetryExhausted: time.Minute,
+					OnExhausted:    func(context.Context, string, error) { exhaustions.Add(1) },
+				})
+				s.add(t, "consumer", func(ctx context.Context) error {
+					for ctx.Err() == nil {
+						if time.Sleep(time.Second); isDown.Load() {
+							return errors.New("the queue is down")
+						}
+						if finishes {
+							break
+						}
+					}
+					return nil
+				})
+				require := func(when string, exhausted int) {
+					t.Helper()
+					metrics, _ := testutil.CollectAndFormat(s.registry, expfmt.TypeTextPlain, "plexsphere_worker_exhausted")
+					err := s.Ready(t.Context())
+					if (err != nil) != (exhausted == 1) || !strings.HasSuffix(string(metrics), fmt.Sprintln(exhausted)) {
+						t.Fatalf("%s: Ready = %v; %s", when, err, metrics)
+					}
+				}
+				s.run(t)
+				for outage := int64(1); outage == 1 || outage == 2 && !finishes; outage++ {
+					isDown.Store(true)
+					pass(5 * time.Minute)
+					require("within the budget", 0)
+					pass(time.Minute)
+					for range 900 {
+						pass(time.Second)
+						require("during the outage", 1)
+					}
+					isDown.Store(false)
+					pass(2 * time.Minute)
+					require("after the outage", 0)
+					if exhaustions.Load() != outage || len(s.logs.With("worker recovered")) != int(outage) {
+						t.Errorf("%d calls of OnExhausted in %d outages; log: %q", exhaustions.Load(), outage, s.logs.With(""))
+					}
+				}
+			})
+		})
+	}
+}
