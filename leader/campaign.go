@@ -18,31 +18,46 @@ var errSessionEnded = errors.New("the session has ended")
 // errRecovery marks an answer of a hot standby server.
 var errRecovery = errors.New("the server is in recovery (a hot standby): its advisory locks are not the primary's")
 
+// intervalsWithoutPool is how long a standby asks on a connection of its own, after the pool gave no answer in time.
+const intervalsWithoutPool = 12
+
 // campaign is the check of a standby: it asks for the lock. bounded outlives ctx, so that an answer can still arrive.
 //
 // After a failover, the connections of the pool may lead to the old server, while new ones reach the new primary. The
-// old server may be a standby now, or hang. In both cases the elector opens a connection of its own.
-func (e *Elector) campaign(ctx, bounded context.Context) {
+// application can also fill the pool, and its hooks can refuse or hang. Then the elector uses a connection of its own.
+func (e *Elector) campaign(ctx, bounded context.Context) error {
 	if time.Now().Before(e.avoidPoolUntil) {
-		e.warnNoLock(ctx, e.campaignWithoutPool(ctx, bounded))
-		return
+		return e.campaignWithoutPool(ctx, bounded)
 	}
-	const intervalsWithoutPool = 12
-	stat := e.pool.Stat()
-	isExhausted := stat.AcquiredConns() >= stat.MaxConns()
+	hadRoom := e.freePlaces() > 0
 	err := e.tryLock(ctx, bounded, e.acquire, false)
+	isLate := bounded.Err() != nil || errors.Is(err, context.DeadlineExceeded)
 	switch {
 	case ctx.Err() != nil:
 	case errors.Is(err, errSessionEnded):
-		err = e.tryLock(ctx, bounded, e.connect, false)
+		err = e.tryLock(ctx, bounded, e.connectForLock, false)
 	case errors.Is(err, errRecovery):
-		if err = e.tryLock(ctx, bounded, e.connect, false); err == nil {
+		if err = e.tryLock(ctx, bounded, e.connectForLock, false); err == nil {
 			e.leaveStandby()
 		}
-	case err != nil && bounded.Err() != nil && !isExhausted:
-		e.avoidPoolUntil = time.Now().Add(intervalsWithoutPool * e.interval)
+	case err != nil && bounded.Err() != nil, errors.Is(err, errPool):
+		pause := intervalsWithoutPool * e.interval
+		if !isLate { // a hook that refuses can cost the pool all its connections each time
+			pause = max(pause, time.Hour)
+		}
+		e.avoidPoolUntil, e.poolHung = time.Now().Add(pause), isLate && hadRoom
+		if bounded.Err() != nil {
+			return err
+		}
+		if err := e.campaignWithoutPool(ctx, bounded); err != nil || e.avoidPoolUntil.IsZero() {
+			return err
+		}
+		//nolint:sloglint // the spec asks for this very text as the message
+		e.logger.WarnContext(ctx, fmt.Sprintf("leader: acquire lock connection: %v, so the elector uses its own", err))
+		return nil
 	}
-	e.warnNoLock(ctx, err)
+	e.closeSpare()
+	return err
 }
 
 // leaveStandby resets the pool, because its other connections lead to the standby server too. On a standby replica it
@@ -55,16 +70,24 @@ func (e *Elector) leaveStandby() {
 	}
 }
 
-// campaignWithoutPool asks for the lock on a new connection, because one of the pool has hung. If that fails, it tries
-// the pool again.
+// campaignWithoutPool asks for the lock on a connection of the elector. If that fails, it tries the pool again.
 func (e *Elector) campaignWithoutPool(ctx, bounded context.Context) error {
-	err := e.tryLock(ctx, bounded, e.connect, false)
+	err := e.tryLock(ctx, bounded, e.takeSpare, false)
+	if errors.Is(err, errSessionEnded) {
+		err = e.tryLock(ctx, bounded, e.takeSpare, false)
+	}
+	if err == nil {
+		if e.held != nil && e.poolHung {
+			e.pool.Reset() // the work of this replica needs connections that do not hang
+		}
+		return nil
+	}
+	e.closeSpare()
 	switch {
-	case e.held != nil:
-		e.pool.Reset() // the work of this replica needs connections that do not hang
+	case e.poolHung && e.freePlaces() <= 1: // a connection that hangs keeps its place for 15 s, and the work needs one
 	case bounded.Err() != nil:
 		e.avoidPoolUntil = time.Time{} // the pool is no worse
-	case err != nil && ctx.Err() == nil && e.tryLock(ctx, bounded, e.acquire, false) == nil:
+	case ctx.Err() == nil && e.tryLock(ctx, bounded, e.acquire, false) == nil:
 		e.avoidPoolUntil = time.Time{} // the pool works again, and the server may have no room for a new connection
 		return nil
 	}
@@ -186,6 +209,12 @@ func (e *Elector) askForLock(bounded context.Context, s *session, viaPooler bool
 		return "", "", err
 	}
 	answered = true
+	if strings.Contains(answer, "@") { // see withClock
+		before := e.primary
+		if e.primary = answer[strings.LastIndexByte(answer, ' ')+1:]; before != "" && before != e.primary {
+			e.pool.Reset() // its connections to the previous server could hang
+		}
+	}
 	outcome, rest, _ = strings.Cut(e.metrics.terms.readClock(answer, sent), " ")
 	return outcome, rest, nil
 }
@@ -216,7 +245,7 @@ func (e *Elector) hold(bounded context.Context, s *session, grant string) error 
 	if err := s.detach(bounded, func() {}); err != nil {
 		return err
 	}
-	e.held, e.lastNumber = s, s.number
+	e.held, e.lastNumber, e.nextLook, e.failedLooks = s, s.number, time.Time{}, 0
 	e.succession, e.reportedHolder = &succession{granted: time.Now()}, false
 	return nil
 }

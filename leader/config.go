@@ -123,5 +123,6 @@ func New(cfg Config) (*Elector, error) {
 		key:           cfg.Key,
 		wakeOnRelease: cfg.WakeOnRelease,
 		statements:    newStatements(cfg),
+		hooks:         newHooks(),
 	}, nil
 }

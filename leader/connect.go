@@ -2,57 +2,136 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgconn/ctxwatch"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/jackc/puddle/v2"
 
+	"github.com/plexsphere/leader-exporter/internal/hook"
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
+	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
+
+// errPool marks a failure of the pool that a connection outside it need not have.
+var errPool = errors.New("the pool gave no connection")
+
+// hooks limits the calls into the application's code that may hang at the same time.
+type hooks struct{ pool, afterConnect, connect, dial hook.Limit }
+
+// newHooks allows few calls that keep a connection, and many dials: without a context, those take minutes to fail.
+func newHooks() hooks {
+	return hooks{make(hook.Limit, 1), make(hook.Limit, 1), make(hook.Limit, 4), make(hook.Limit, 32)}
+}
 
 // opener returns a connection on which to ask for the lock. ctx or bounded ends the wait for one.
 type opener func(ctx, bounded context.Context) (*session, error)
 
-// acquire returns a connection of the pool.
+// either returns a child of bounded that also ends with ctx, and after limit.
+func either(ctx, bounded context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	waiting, cancel := context.WithTimeout(bounded, limit)
+	stop := context.AfterFunc(ctx, cancel)
+	return waiting, func() { stop(); cancel() }
+}
+
+// acquire returns a connection of the pool. If that is full or has failed before, acquire leaves most of the check for
+// another connection.
 func (e *Elector) acquire(ctx, bounded context.Context) (*session, error) {
-	waiting, cancel := context.WithCancelCause(bounded)
-	defer cancel(nil)
-	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	conn, err := e.pool.Acquire(waiting)
-	if err != nil && bounded.Err() != nil {
+	limit := 2 * e.interval // bounded ends first
+	if (e.spare != nil || e.freePlaces() == 0) && !time.Now().Before(e.avoidPoolUntil) {
+		limit = e.interval / 4
+	}
+	waiting, cancel := either(ctx, bounded, max(limit, e.interval/4))
+	defer cancel()
+	conn, err := hook.Call(waiting, e.hooks.pool,
+		func() (*pgxpool.Conn, error) { return e.pool.Acquire(waiting) }, (*pgxpool.Conn).Release)
+	switch {
+	case err != nil && bounded.Err() != nil:
 		return nil, fmt.Errorf("%w: %w", context.Cause(bounded), err)
-	}
-	if err != nil {
+	case errors.Is(err, puddle.ErrClosedPool), errors.As(err, new(*pgconn.ConnectError)):
 		return nil, err
+	case err != nil:
+		return nil, fmt.Errorf("%w: %w", err, errPool)
 	}
-	return checked(&session{conn: conn.Conn().PgConn(), poolConn: conn})
+	return checked(&session{conn: conn.Conn().PgConn(), poolConn: conn, giveBack: func() {
+		_ = hook.Run(bounded, e.hooks.pool, func() error { conn.Release(); return nil })
+	}})
+}
+
+// freePlaces returns how many more connections the pool can lend.
+func (e *Elector) freePlaces() int32 {
+	stat := e.pool.Stat()
+	return stat.MaxConns() - stat.AcquiredConns() - stat.ConstructingConns()
+}
+
+// takeSpare returns the connection that a standby keeps while the pool fails, or a new one.
+func (e *Elector) takeSpare(ctx, bounded context.Context) (s *session, err error) {
+	if s, e.spare = e.spare, nil; s == nil {
+		if s, err = e.connectForLock(ctx, bounded); err != nil {
+			return nil, err
+		}
+	}
+	s.giveBack = func() { e.spare = s }
+	return s, nil
+}
+
+func (e *Elector) closeSpare() {
+	if s := e.spare; s != nil {
+		e.spare = nil
+		s.close()
+	}
+}
+
+// connectForLock is connect with the pool's AfterConnect, which may set the name or the role of the lock session.
+func (e *Elector) connectForLock(ctx, bounded context.Context) (*session, error) {
+	s, err := e.connect(ctx, bounded)
+	afterConnect := e.pool.Config().AfterConnect
+	if err != nil || afterConnect == nil || time.Now().Before(e.avoidHookUntil) {
+		return s, err
+	}
+	waiting, cancel := either(ctx, bounded, e.interval)
+	defer cancel()
+	keep := context.AfterFunc(waiting, func() { safesql.Abort(s.conn.Conn()) }) // the hook may still use the connection
+	err = hook.Run(waiting, e.hooks.afterConnect, func() error { return afterConnect(waiting, s.own) })
+	if err == nil && keep() {
+		return s, nil
+	}
+	if waiting.Err() != nil {
+		err, e.avoidHookUntil = context.Cause(waiting), time.Now().Add(intervalsWithoutPool*e.interval)
+	}
+	return nil, fmt.Errorf("%w: in the pool's AfterConnect", err)
 }
 
 // connect opens a connection in the way of the pool, but not in the pool.
 func (e *Elector) connect(ctx, bounded context.Context) (*session, error) {
-	waiting, cancel := context.WithCancelCause(bounded)
-	defer cancel(nil)
-	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	config := e.pool.Config().ConnConfig
-	if prepare := e.pool.Config().BeforeConnect; prepare != nil {
-		if err := prepare(waiting, config); err != nil {
-			return nil, err
+	waiting, cancel := either(ctx, bounded, e.interval)
+	defer cancel()
+	conn, err := hook.Call(waiting, e.hooks.connect, func() (*pgx.Conn, error) {
+		config := e.pool.Config().ConnConfig
+		if prepare := e.pool.Config().BeforeConnect; prepare != nil {
+			if err := prepare(waiting, config); err != nil {
+				return nil, err
+			}
 		}
-	}
-	// Another handler could outlive waiting by minutes while pgx validates the connection, for target_session_attrs.
-	config.BuildContextWatcherHandler = func(conn *pgconn.PgConn) ctxwatch.Handler {
-		return &pgconn.DeadlineContextWatcherHandler{Conn: conn.Conn()}
-	}
-	config.DialFunc = dialInTime(config.DialFunc)
-	pgconnect.ShareTimeout(waiting, &config.Config)
-	conn, err := pgconn.ConnectConfig(waiting, &config.Config)
-	if err != nil && bounded.Err() != nil {
-		return nil, fmt.Errorf("%w: %w", context.Cause(bounded), err)
+		// Another handler could outlive waiting by minutes while pgx validates the connection, for target_session_attrs.
+		config.BuildContextWatcherHandler = func(conn *pgconn.PgConn) ctxwatch.Handler {
+			return &pgconn.DeadlineContextWatcherHandler{Conn: conn.Conn()}
+		}
+		config.DialFunc, config.Tracer = dialInTime(e.hooks.dial, config.DialFunc), nil
+		pgconnect.ShareTimeout(waiting, &config.Config)
+		return pgx.ConnectConfig(waiting, config)
+	}, func(conn *pgx.Conn) { safesql.Close(conn.PgConn()) })
+	if err != nil && waiting.Err() != nil {
+		return nil, fmt.Errorf("%w: while connecting, or in the pool's BeforeConnect: %w", context.Cause(waiting), err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return checked(&session{conn: conn})
+	return checked(&session{conn: conn.PgConn(), own: conn})
 }
 
 // checked returns the session, or closes it if its server is too old.

@@ -23,12 +23,16 @@ type Elector struct {
 	key           lockkey.Key
 	wakeOnRelease bool
 	statements    statements
+	hooks         hooks
+	passes        atomic.Int64 // running calls of Do
+	drains        sync.Map     // for each context of WithDrain, the one that begins the drain
 
 	// Only Run uses these.
 	held         *session    // not nil while the server may hold the lock for this replica
 	succession   *succession // not nil while the replica has the lock and waits for its term
 	lastNumber   uint64      // of the last term of this replica
 	nextLook     time.Time   // when the leader looks again where new connections lead
+	failedLooks  int         // in a row
 	listener     *listener   // of a standby with WakeOnRelease
 	isDirect     bool        // no pooler is between the elector and the server, as last seen
 	behindPooler bool        // the lock was last refused through a pooler
@@ -37,10 +41,12 @@ type Elector struct {
 	reportedHolder bool // a log line has told who has the lock
 	probedPooler   bool // while another replica led
 
-	// avoidPoolUntil is when a standby uses connections of the pool again, after one that hung.
-	avoidPoolUntil time.Time
-
-	nextReset time.Time // when a standby may reset the pool again
+	spare          *session  // on which a standby asks while the pool fails
+	avoidPoolUntil time.Time // when it tries the pool again
+	avoidHookUntil time.Time // when it calls AfterConnect again, after a call that hung
+	poolHung       bool      // a connection of the pool did not answer, so others may not either
+	primary        string    // when the primary that answered last was started
+	nextReset      time.Time // when a standby may reset the pool again
 
 	// guards the fields below, the gauge of the leader, and the contexts of the current term
 	mu              sync.Mutex
@@ -65,6 +71,7 @@ func (e *Elector) Run(ctx context.Context) error {
 		return errors.New("leader: run: this elector is already running")
 	}
 	defer e.endRun()
+	defer e.closeSpare()
 	defer e.cleanupAfterPanic(ctx)
 	grace, stop := e.graceContext(ctx)
 	defer stop()
@@ -122,8 +129,8 @@ func (e *Elector) check(ctx, grace context.Context) {
 		}
 	case e.held != nil:
 		e.verify(ctx, bounded)
-	case !e.coolingDown():
-		e.campaign(ctx, bounded)
+	case !e.coolingDown() && !e.isDraining():
+		e.warnNoLock(ctx, e.campaign(ctx, bounded))
 	}
 }
 
@@ -169,7 +176,11 @@ func (e *Elector) verify(ctx, bounded context.Context) {
 	sent := time.Now()
 	t := e.leading()
 	if t == nil && !e.stopping(ctx) {
-		e.demote(ctx, e.errStale())
+		cause := e.errStale()
+		if e.held.isRefused.Load() {
+			cause = errTermOver
+		}
+		e.demote(ctx, cause)
 	}
 	if t == nil {
 		return
@@ -185,11 +196,8 @@ func (e *Elector) verify(ctx, bounded context.Context) {
 		e.demote(ctx, err)
 	default:
 		e.renew(t, sent)
-		if e.isLookDue() {
-			if err := e.lookAgain(ctx, bounded); err != nil && !e.stopping(ctx) {
-				e.demote(ctx, err)
-				e.pool.Reset()
-			}
+		if err := e.lookIfDue(ctx, bounded, e.interval); err != nil && !e.stopping(ctx) {
+			e.demote(ctx, err)
 		}
 	}
 }

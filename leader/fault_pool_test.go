@@ -3,7 +3,6 @@
 package leader_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,29 +12,6 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
-
-// exhaust takes all connections of the pool. The returned function releases them.
-func exhaust(t *testing.T, pool *pgxpool.Pool) (release func()) {
-	t.Helper()
-	var taken []*pgxpool.Conn
-	for range pool.Config().MaxConns {
-		ctx, cancel := context.WithTimeout(t.Context(), maxWait)
-		conn, err := pool.Acquire(ctx)
-		cancel()
-		if err != nil {
-			t.Fatal(err)
-		}
-		taken = append(taken, conn)
-	}
-	release = func() {
-		for _, conn := range taken {
-			conn.Release()
-		}
-		taken = nil
-	}
-	t.Cleanup(release) // otherwise the pool could not be closed
-	return release
-}
 
 // requireWarningRate fails the test if the replica has logged too many warnings since begin. A late check is followed
 // by the next one at once, so up to two per interval are allowed.
@@ -47,33 +23,7 @@ func requireWarningRate(t *testing.T, r *replica, begin time.Time) {
 	}
 }
 
-// R5, R6: While other code uses the whole pool, each check of a standby logs a warning. The replica leads once a
-// connection is free.
-func TestFaultPoolOfStandbyIsExhausted(t *testing.T) {
-	t.Parallel()
-	db := pgtest.Database(t)
-	admin := db.Connect(t)
-	pool := db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = 2 })
-	release := exhaust(t, pool)
-	begin := time.Now()
-	r := newReplica(t, pool, longInterval).run(t)
-	const noAnswer = "WARN leader: acquire lock connection: no answer within one check interval"
-	pgtest.Eventually(t, maxWait, "five warnings", func() (bool, string) {
-		if pids := holders(t, admin); len(pids) != 0 || r.IsLeader() {
-			t.Fatalf("backends %v hold the lock, IsLeader %v", pids, r.IsLeader())
-		}
-		return len(r.logs.With(noAnswer)) >= 5, strings.Join(r.logs.With(""), "\n")
-	})
-	requireWarningRate(t, r, begin)
-	release()
-	awaitLeader(t, r)
-	if failed, warned := r.pool.Stat().CanceledAcquireCount(), len(r.logs.With(noAnswer)); int64(warned) != failed {
-		t.Errorf("%d warnings for %d failed checks", warned, failed)
-	}
-}
-
-// R4, R5, R8: An exhausted pool does not affect a leader. If it loses the lock, each check logs a warning. It leads
-// again once a connection is free.
+// R4, R8, R32: An exhausted pool does not affect a leader. If it loses the lock, it gets it again without the pool.
 func TestFaultPoolOfLeaderIsExhausted(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -81,19 +31,14 @@ func TestFaultPoolOfLeaderIsExhausted(t *testing.T) {
 	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = 2 }), longInterval).run(t)
 	awaitLeader(t, r)
 	pid := awaitHolder(t, admin)
-	release := exhaust(t, r.pool)
+	exhaust(t, r.pool)
 	awaitVerified(t, admin, pid, 5)
 	r.requireLeader(t)
 	if got := r.logs.With("background leader lock"); len(got) != 1 {
 		t.Errorf("log of the leader: %q", r.logs.With(""))
 	}
 	terminate(t, admin, pid)
-	pgtest.Eventually(t, maxWait, "a lost lock and three warnings", func() (bool, string) {
-		lost, warned := r.logs.With("WARN background leader lock lost"), r.logs.With("no answer within one check interval")
-		return len(lost) == 1 && len(warned) >= 3, strings.Join(r.logs.With(""), "\n")
-	})
-	r.requireStandby(t)
-	release()
+	awaitLog(t, r, "WARN background leader lock lost")
 	awaitLeader(t, r)
 }
 

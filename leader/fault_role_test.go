@@ -3,38 +3,15 @@
 package leader_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
-
-// createRole creates a normal role with these settings. Pass its result to a pool that logs in as this role.
-func createRole(t *testing.T, db *pgtest.DB, settings ...string) func(*pgxpool.Config) {
-	t.Helper()
-	role := db.Name + "_plain"
-	run := func(ctx context.Context, sql string) error { return db.Server.Exec(ctx, "postgres", sql) }
-	if err := run(t.Context(), "CREATE ROLE "+role+" LOGIN"); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := run(context.Background(), "DROP ROLE "+role); err != nil {
-			t.Error(err)
-		}
-	})
-	for _, setting := range settings {
-		if err := run(t.Context(), "ALTER ROLE "+role+" SET "+setting); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return func(c *pgxpool.Config) { c.ConnConfig.User = role }
-}
 
 // overloads returns all functions with this name. They differ between versions of PostgreSQL.
 func overloads(t *testing.T, admin *pgx.Conn, name string) []string {

@@ -21,63 +21,6 @@ import (
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
-// address is what a DNS name or a virtual IP is to a client: it can move to another server. Open connections stay.
-type address struct {
-	port    atomic.Int64
-	dialled atomic.Int64 // how many connections were opened
-}
-
-func newAddress(server *pgserver.Server) *address {
-	a := &address{}
-	a.move(server)
-	return a
-}
-
-func (a *address) move(to *pgserver.Server) { a.port.Store(int64(to.Port())) }
-
-// pool returns a pool that connects to the address. It has idle sessions, as that of an application does.
-func (a *address) pool(t *testing.T, db *pgtest.DB, configure ...func(*pgxpool.Config)) *pgxpool.Pool {
-	t.Helper()
-	dial := func(c *pgxpool.Config) {
-		c.ConnConfig.DialFunc = func(ctx context.Context, network, _ string) (net.Conn, error) {
-			a.dialled.Add(1)
-			return (&net.Dialer{}).DialContext(ctx, network, fmt.Sprint("127.0.0.1:", a.port.Load()))
-		}
-	}
-	pool := db.Pool(t, append([]func(*pgxpool.Config){dial}, configure...)...)
-	var idle [2]*pgxpool.Conn
-	for i := range idle {
-		var err error
-		if idle[i], err = pool.Acquire(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, conn := range idle {
-		conn.Release()
-	}
-	return pool
-}
-
-// awaitFirstLook waits until the first leader has looked where new connections lead. The next look comes 12 intervals
-// later. Call it before another replica uses the address.
-func (a *address) awaitFirstLook(t *testing.T, r *replica) {
-	t.Helper()
-	pgtest.Eventually(t, maxWait, "the leader opens a connection besides those of its pool", func() (bool, string) {
-		dialled, pooled := a.dialled.Load(), r.pool.Stat().NewConnsCount()
-		return dialled > pooled, fmt.Sprintf("%d connections, %d of the pool", dialled, pooled)
-	})
-}
-
-// clusterWithWork starts a server that has the table for rows of background work.
-func clusterWithWork(t *testing.T) *pgtest.DB {
-	t.Helper()
-	server := pgtest.Cluster(t, pgserver.Options{})
-	if err := server.Exec(t.Context(), "postgres", "CREATE TABLE work (id int)"); err != nil {
-		t.Fatal(err)
-	}
-	return &pgtest.DB{DSN: server.DSN("postgres"), Server: server}
-}
-
 // T19, T25: The address of the database moves to another server, and the old one stays up. The old leader, who still
 // has its session, stops after its second look. Until then the guard refuses its transactions on the new server. No
 // replica leads on the old server afterwards, though their pools had idle sessions there.
@@ -90,7 +33,6 @@ func TestFaultAddressMovesToAnotherServer(t *testing.T) {
 			address := newAddress(before.Server)
 			first := newReplica(t, address.pool(t, before), shortInterval).run(t)
 			term := termOf(t, first)
-			address.awaitFirstLook(t, first)
 			standby := newReplica(t, address.pool(t, before), shortInterval).run(t)
 			for _, statement := range []string{
 				"ALTER SYSTEM SET default_transaction_read_only = " + readOnly, "SELECT pg_reload_conf()",
@@ -140,7 +82,6 @@ func TestFaultServerShutsDownInSmartMode(t *testing.T) {
 	address := newAddress(db.Server)
 	first := newReplica(t, address.pool(t, db), shortInterval).run(t)
 	awaitLeader(t, first)
-	address.awaitFirstLook(t, first)
 	second := newReplica(t, address.pool(t, db), shortInterval).run(t)
 	if err := db.Server.Stop(pgserver.Smart); err != nil {
 		t.Errorf("the server does not stop: %v; logs:\n%s", err,
@@ -184,7 +125,6 @@ func TestFaultServerDropsTheLocksOfASession(t *testing.T) {
 		}
 	}), shortInterval).run(t)
 	term := termOf(t, r)
-	address.awaitFirstLook(t, r)
 	slip.Store(true)
 	admin := db.Connect(t)
 	awaitFree(t, admin)

@@ -16,9 +16,6 @@ import (
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
-// cannotEnd is the log line of a new leader that names what it cannot end.
-const cannotEnd = "WARN background leader cannot end transactions of earlier terms"
-
 // R29: The transaction of a leader that crashes ends with its process, so the next leader does not wait for it.
 func TestFaultSuccessorOfACrashedLeaderDoesNotWait(t *testing.T) {
 	t.Parallel()
@@ -73,7 +70,7 @@ func TestFaultSuccessorNamesASessionOfAnotherRole(t *testing.T) {
 	}))
 	first.stopped()
 	second := newReplica(t, db.Pool(t, plain), shortInterval).run(t)
-	awaitCannotEnd(t, second, "(superuser)")
+	awaitCannotEnd(t, second, "(superuser) (only a superuser can end it)")
 	if err := tx.Commit(t.Context()); err != nil {
 		t.Errorf("the transaction that the new leader waits for: %v", err)
 	}

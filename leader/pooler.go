@@ -22,6 +22,9 @@ import (
 // and the elector asks for the lock on its next connection. In transaction mode the client stays connected and hears
 // nothing. Then the elector takes no lock.
 //
+// A pooler that reads from the server only during a statement hears nothing in session mode either. Another statement
+// would not tell its modes apart: in transaction mode it can get the same ended backend.
+//
 // Some poolers tie a client to its backend when they see certain words in a statement: SET, set_config, or a function
 // for session locks. So after its first checks, a standby behind a pooler sends none of them until the lock is free.
 // The first checks send them on connections that the elector then closes.
@@ -36,7 +39,8 @@ const tokenSetting = "plexsphere.leader"
 const codeIdleSessionTimeout = "57P05" // manual, "PostgreSQL Error Codes"
 
 var errSharedSession = errors.New("a connection pooler does not keep this client's session to itself, " +
-	"as with pool_mode = transaction or statement of PgBouncer: connect directly or through a pooler in session mode")
+	"as with pool_mode = transaction or statement of PgBouncer, or it does not tell an idle client that its session has " +
+	"ended, as PgCat does not in any mode: connect directly, or through PgBouncer in session mode")
 
 // probePooler returns nil if the pooler closes the connection of s when its backend ends. It closes s in any case.
 //
@@ -70,9 +74,8 @@ func (e *Elector) probePooler(ctx, bounded context.Context, s *session) error {
 // awaitProbe returns nil when the server has ended the idle session, and errSharedSession if no such news arrives in
 // time.
 func (s *session) awaitProbe(ctx, bounded context.Context, limit time.Duration) error {
-	wake, cancel := context.WithTimeout(bounded, limit)
+	wake, cancel := either(ctx, bounded, limit)
 	defer cancel()
-	defer context.AfterFunc(ctx, cancel)()
 	var ended *pgconn.PgError
 	err := s.awaitEnd(wake)
 	switch {
@@ -93,7 +96,7 @@ func (s *session) awaitProbe(ctx, bounded context.Context, limit time.Duration) 
 // be idle for long enough to end by itself. If this fails, the lock stays: other replicas are refused without a
 // warning, and the exporter shows who holds it.
 func (e *Elector) terminateLockBackend(bounded context.Context) {
-	_, _ = safesql.Query(bounded, e.held.conn, e.statements.terminate(e.held.pid))
+	_, _ = safesql.Query(bounded, e.held.conn, terminate(e.held.pid, e.statements.row))
 }
 
 // probeTimeout returns after which idle time the server ends a session that probes a pooler: a quarter of the interval,

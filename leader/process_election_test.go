@@ -184,14 +184,3 @@ func (r *replicaProcess) awaitExit() {
 		r.t.Error(err)
 	}
 }
-
-// startProxy starts a proxy in front of the server. Pass the returned function to a pool that connects through it.
-func startProxy(t *testing.T, server *pgserver.Server) (*faultproxy.Proxy, func(*pgxpool.Config)) {
-	t.Helper()
-	proxy, err := faultproxy.Start(fmt.Sprintf("127.0.0.1:%d", server.Port()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(proxy.Close)
-	return proxy, func(c *pgxpool.Config) { c.ConnConfig.Host, c.ConnConfig.Port = proxy.Host(), proxy.Port() }
-}

@@ -1,8 +1,10 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
@@ -13,45 +15,60 @@ import (
 // leader opens a new connection and asks whether its term goes on there. Only a clear answer ends the term: a
 // connection that fails, or one to a standby, proves nothing.
 //
-// The first look comes with the first check of a term, because the lock may have been granted on an old session of the
-// pool. A leader that steps down after a look resets the pool. Otherwise it could get the lock on the next old session.
+// The first look comes before the term, because the lock may have been granted on an old session of the pool. A
+// replica that gives up after a look resets the pool. Otherwise it could get the lock on the next old session.
 
-// intervalsBetweenLooks is how many check intervals pass between two looks.
+// intervalsBetweenLooks is how many check intervals pass between two looks that get an answer.
 const intervalsBetweenLooks = 12
 
-// lookAgain returns an error if new connections reach a server on which the term is over.
-//
-// It gives up when ctx ends or StepDown is called, so that there is time left for the unlock.
-func (e *Elector) lookAgain(ctx, bounded context.Context) error {
-	bounded, cancel := context.WithTimeout(bounded, e.interval/2)
-	defer cancel()
+var errTermOver = errors.New("the server no longer has the lock of this term")
+
+// lookIfDue returns an error if new connections reach a server on which the term is over, or if the lock session ends
+// meanwhile. It gives up when ctx ends or StepDown is called, so that there is time left for the unlock.
+func (e *Elector) lookIfDue(ctx, bounded context.Context, limit time.Duration) (err error) {
+	const warnAfter = 3 // failed looks
+	begin, held, ended := time.Now(), e.held, make(chan error, 1)
+	if begin.Before(e.nextLook) {
+		return nil
+	}
+	bounded, cancel := context.WithTimeout(bounded, limit)
 	defer context.AfterFunc(ctx, cancel)()
 	e.setInterrupt(cancel)
+	go func() { ended <- held.awaitEnd(bounded); cancel() }()
+	defer func() { cancel(); err = cmp.Or(<-ended, err) }()
+	evidence, failure := e.look(ctx, bounded)
+	pause := intervalsBetweenLooks
+	switch e.failedLooks++; {
+	case evidence != nil:
+		e.pool.Reset()
+	case failure == nil || e.stopping(ctx):
+		e.failedLooks = 0
+	default:
+		pause = min(e.failedLooks, pause)
+		if e.failedLooks == warnAfter {
+			e.logger.WarnContext(ctx, "background leader cannot check where new connections lead", slog.Any("error", failure))
+		}
+	}
+	e.nextLook = begin.Add(time.Duration(pause)*e.interval - e.interval/2) // checks do not come to the microsecond
+	return evidence
+}
+
+// look asks on a new connection whether the term goes on. It returns why it does not, or why there is no answer.
+func (e *Elector) look(ctx, bounded context.Context) (evidence, failure error) {
 	s, err := e.connect(bounded, bounded)
 	if err != nil {
-		return pgconnect.ShuttingDown(e.held.conn, err)
+		return pgconnect.ShuttingDown(e.held.conn, err), err
 	}
 	defer s.close()
 	sent := time.Now()
 	answer, err := s.ask(bounded, e.statements.secondLook(e.held))
 	switch answer = e.metrics.terms.readClock(answer, sent); {
-	case err != nil:
-		return nil //nolint:nilerr // a connection that fails proves nothing
 	case answer == outcomeOtherServer:
-		return errors.New("new connections reach another server than the lock session")
-	case answer == outcomeFree:
-		return errors.New("the server no longer has the lock of this term")
-	default:
-		return nil
+		return errors.New("new connections reach another server than the lock session"), nil
+	case answer == outcomeFree && e.succession == nil: // before the term, its first statement tells more
+		return errTermOver, nil
+	case answer == outcomeBlocked && e.held.hasLeftovers:
+		e.endLeftovers(ctx, bounded, s)
 	}
-}
-
-// isLookDue reports whether it is time for another look, and plans the next.
-func (e *Elector) isLookDue() bool {
-	now := time.Now()
-	if now.Before(e.nextLook) {
-		return false
-	}
-	e.nextLook = now.Add(intervalsBetweenLooks * e.interval)
-	return true
+	return nil, err
 }

@@ -20,12 +20,14 @@ import (
 // within 12 intervals. If the address leads to a standby, or nowhere, it goes on.
 func TestLeaderLeavesAServerThatNewConnectionsDoNotReach(t *testing.T) {
 	for name, test := range map[string]struct {
-		move  func(other *leadertest.Server)
-		leads bool
+		move       func(other *leadertest.Server)
+		leads      bool
+		connecting time.Duration
 	}{
-		"to another primary": {func(*leadertest.Server) {}, false},
-		"to a standby":       {func(other *leadertest.Server) { other.SetRecovery(true) }, true},
-		"to a dead server":   {func(other *leadertest.Server) { other.Stop() }, true},
+		"to another primary": {func(*leadertest.Server) {}, false, 0},
+		"to a slow primary":  {func(*leadertest.Server) {}, false, interval * 9 / 10},
+		"to a standby":       {func(other *leadertest.Server) { other.SetRecovery(true) }, true, 0},
+		"to a dead server":   {func(other *leadertest.Server) { other.Stop() }, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, server *leadertest.Server) {
@@ -40,6 +42,7 @@ func TestLeaderLeavesAServerThatNewConnectionsDoNotReach(t *testing.T) {
 					toServer := c.ConnConfig.DialFunc
 					c.ConnConfig.DialFunc = func(ctx context.Context, network, addr string) (net.Conn, error) {
 						if moved.Load() {
+							time.Sleep(test.connecting)
 							return toOther(ctx, network, addr)
 						}
 						return toServer(ctx, network, addr)
@@ -48,7 +51,9 @@ func TestLeaderLeavesAServerThatNewConnectionsDoNotReach(t *testing.T) {
 				a := newReplica(t, pool, interval).run(t)
 				synctest.Wait()
 				moved.Store(true)
-				time.Sleep(12*interval + interval/2)
+				time.Sleep(13*interval - time.Millisecond)
+				defer time.Sleep(interval) // for a dial that is under way
+				defer a.stopped()
 				lost := a.logs.With("background leader lock lost")
 				switch {
 				case test.leads:
@@ -80,7 +85,7 @@ func TestReleaseDuringSecondLookUnlocksAtOnce(t *testing.T) {
 					}), interval).run(t)
 					synctest.Wait()
 					hangs.Store(true)
-					time.Sleep(interval + interval/10)
+					time.Sleep(12*interval + interval/10)
 					begin := time.Now()
 					if stepsDown {
 						if err := a.StepDown(t.Context(), time.Hour); err != nil {

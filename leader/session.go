@@ -3,8 +3,10 @@ package leader
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
@@ -17,20 +19,25 @@ var errNotHeld = errors.New("the session no longer held the lock")
 type session struct {
 	conn     *pgconn.PgConn
 	poolConn *pgxpool.Conn // nil if the connection is not in the pool
+	own      *pgx.Conn     // nil if the pool opened the connection
 	pid      uint32        // of the backend; before a grant, as told at the start of the connection
 	number   uint64        // of the term
 	database int32         // a hash of the database's name
 	started  int64         // when the server started, in microseconds since 1970
 	token    string        // on the backend behind a pooler; see tokenSetting
+	giveBack func()        // to where it came from; nil if it is used once
+
+	hasLeftovers bool        // transactions of earlier terms may still hold row locks
+	isRefused    atomic.Bool // the server has told a transaction that the term is over
 }
 
-// release gives the connection back to the pool, or closes it if it is not from there.
+// release gives the connection back, or closes it if it is used once.
 func (s *session) release() {
-	if s.poolConn == nil {
+	if s.giveBack == nil {
 		s.close()
 		return
 	}
-	s.poolConn.Release()
+	s.giveBack()
 }
 
 // hijack takes the connection out of the pool.

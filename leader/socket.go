@@ -3,13 +3,13 @@ package leader
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"io"
 	"net"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/plexsphere/leader-exporter/internal/hook"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
@@ -35,35 +35,13 @@ func detach(bounded context.Context, conn *pgconn.PgConn, onNotification func())
 
 // dialInTime returns a DialFunc that returns when its context ends, even if dial does not: some tunnels ignore the
 // context. Its connections have deadlines that work.
-func dialInTime(dial pgconn.DialFunc) pgconn.DialFunc {
+func dialInTime(limit hook.Limit, dial pgconn.DialFunc) pgconn.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		var conn net.Conn
-		var panicked any
-		err := errors.New("DialFunc did not return")
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			defer func() { panicked = recover() }()
-			conn, err = dial(ctx, network, address)
-		}()
-		select {
-		case <-done:
-		case <-ctx.Done():
-			go func() {
-				if <-done; err == nil {
-					_ = conn.Close()
-				}
-			}()
-			return nil, ctx.Err()
-		}
-		switch {
-		case panicked != nil:
-			panic(panicked) // unwinds Run
-		case err != nil:
+		conn, err := hook.Call(ctx, limit, func() (net.Conn, error) { return dial(ctx, network, address) }, safesql.Abort)
+		if err != nil {
 			return nil, err
-		default:
-			return withDeadlines(conn), nil
 		}
+		return withDeadlines(conn), nil
 	}
 }
 

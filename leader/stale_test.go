@@ -27,8 +27,9 @@ func TestNewTermIsStaleThreeIntervalsAfterItsFirstStatement(t *testing.T) {
 		}
 		host.Delay(interval / 4)
 		a := newReplica(t, pool, interval, blockWhenLeading(t, resume)).run(t)
-		begin := time.Now().Add(2 * interval / 4) // when the answer to the lock statement arrives, the second one
-		timeUntil(begin, a.IsLeader)
+		timeUntil(time.Now(), a.IsLeader)
+		statements := server.Statements()
+		begin := statements[len(statements)-1].At
 		if ended := timeUntil(begin, func() bool { return !a.IsLeader() }); ended != 3*interval {
 			t.Errorf("the term ended after %v, want 3 intervals", ended)
 		}
@@ -137,18 +138,19 @@ func TestSlowChecksDoNotEndTerm(t *testing.T) {
 func TestTermIsStaleThreeIntervalsAfterLastCheck(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		host, resume := server.Client("stuck"), make(chan struct{})
-		var leads atomic.Bool
+		var hasConnected atomic.Bool
 		a := newReplica(t, host.Pool(t, func(c *pgxpool.Config) {
 			c.BeforeConnect = func(context.Context, *pgx.ConnConfig) error {
-				if leads.Load() { // the second look, after the first check
-					<-resume
+				if hasConnected.Swap(true) {
+					return errors.New("no token")
 				}
 				return nil
 			}
-		}), interval).run(t)
-		begin := time.Now()
+		}), interval, func(c *leader.Config) { // blocks Run after the third check
+			c.Logger = slog.New(hookLogger{Lines: &logtest.Lines{}, on: "cannot check where", do: func() { <-resume }})
+		}).run(t)
+		begin := time.Now().Add(2 * interval)
 		synctest.Wait()
-		leads.Store(true)
 		host.Delay(interval / 2)
 		ctx, cancel, _ := a.Term(t.Context())
 		defer cancel()

@@ -25,6 +25,7 @@ const (
 const (
 	outcomeBlocked     = "blocked"
 	outcomeFree        = "free"
+	outcomeLeftovers   = "leftovers" // free, but marked transactions of earlier terms are open
 	outcomeOtherServer = "other server"
 )
 
@@ -128,8 +129,8 @@ func micros(time string) string { return `(extract(epoch FROM ` + time + `) * 10
 // The same look shows whether another use of this connection had taken the lock before: a session that holds the lock
 // is granted it again, and pg_locks does not show how often. So the statement exchanges its exclusive lock for a shared
 // one meanwhile, so that others are still refused. It reads pg_locks only once, because a million rows take a second.
-func (s statements) begin() string {
-	return `SELECT CASE` +
+func (s statements) begin(number uint64) string {
+	return readsLocks + `SELECT CASE` +
 		` WHEN NOT pg_try_advisory_xact_lock(` + s.barrier + `) THEN '` + outcomeBlocked + `'` +
 		` WHEN NOT pg_try_advisory_lock_shared(` + s.key + `) THEN '` + outcomeUnheld + `'` +
 		` WHEN NOT pg_advisory_unlock(` + s.key + `) THEN '` + outcomeUnheld + `'` +
@@ -139,11 +140,21 @@ func (s statements) begin() string {
 		` WHEN NOT pg_try_advisory_lock(` + s.key + `) THEN '` + outcomeRefused + `'` +
 		` WHEN NOT pg_advisory_unlock_shared(` + s.key + `) THEN '` + outcomeUnheld + `'` +
 		` WHEN other_term THEN '` + outcomeBlocked + `'` +
-		` ELSE '` + outcomeFree + `' END FROM (SELECT` +
+		` WHEN leftovers THEN '` + outcomeLeftovers + `'` +
+		` ELSE '` + outcomeFree + `' END FROM (SELECT bool_or(` + s.leftoverRows(number) + `) AS leftovers,` +
 		` bool_or(pid = pg_backend_pid() AND mode = 'ExclusiveLock' AND ` + s.row + `) AS own_exclusive,` +
 		` bool_or(pid = pg_backend_pid() AND mode = 'ShareLock' AND ` + s.row + `) AS own_shared,` +
 		` bool_or(pid <> pg_backend_pid() AND mode = 'ExclusiveLock' AND ` + s.termRows + `) AS other_term` +
 		` FROM pg_locks WHERE ` + inThisDatabase + `) AS seen) END`
+}
+
+// readsLocks lets a statement read a large lock table, whatever statement_timeout and temp_file_limit the role has. The
+// timeout is successionTimeout. The memory is enough for a million locks, and is used only as needed.
+const readsLocks = `SET LOCAL statement_timeout = '10s'; SET LOCAL work_mem = '256MB'; `
+
+// leftoverRows is the condition for rows of pg_locks that show the mark of another term than this one.
+func (s statements) leftoverRows(number uint64) string {
+	return fmt.Sprintf(`%s AND mode = 'ShareLock' AND objid::int8 %% 4 = 2 AND objid <> %d`, s.termRows, marker(number))
 }
 
 // secondLook answers, on another connection, whether the term of held goes on.
@@ -160,23 +171,30 @@ const inThisDatabase = `locktype = 'advisory' AND granted` +
 
 // blockers lists what keeps a term from beginning.
 func (s statements) blockers() string {
-	return holders(`(` + s.barrierRow + ` OR mode = 'ExclusiveLock' AND ` + s.termRows + `)`)
+	return holders(`(`+s.barrierRow+` OR mode = 'ExclusiveLock' AND `+s.termRows+`)`,
+		"pg_signal_backend, pg_read_all_stats")
 }
 
 // leaders lists what holds the lock.
-func (s statements) leaders() string { return holders(s.row) }
+func (s statements) leaders() string { return holders(s.row, "") }
 
 // holders lists what holds locks that meet the condition, except this session. Each has a row: process id, start of its
 // transaction in microseconds, and a name for the log. A prepared transaction has no process. Another role's
-// transaction has no start.
-func holders(condition string) string {
-	return `SELECT coalesce(pid, 0), coalesce(` + micros("xact_start") + `, 0), CASE` +
+// transaction has no start, and its name ends with the grant of the given roles, which ending it needs.
+func holders(condition, roles string) string {
+	grant := `NULL`
+	if roles != "" {
+		grant = `CASE WHEN pg_has_role(usesysid, 'USAGE') THEN NULL` +
+			` WHEN (SELECT rolsuper FROM pg_roles WHERE oid = usesysid) THEN ' (only a superuser can end it)'` +
+			` ELSE format(' (to end it, the replica needs: GRANT ` + roles + ` TO %I)', current_user) END`
+	}
+	return readsLocks + `SELECT coalesce(pid, 0), coalesce(` + micros("xact_start") + `, 0), CASE` +
 		` WHEN pid IS NULL THEN 'prepared transaction ' || coalesce((SELECT quote_literal(gid) FROM pg_prepared_xacts` +
 		` JOIN pg_locks AS own ON own.transactionid = transaction` +
 		` WHERE own.virtualtransaction = holders.virtualtransaction), virtualtransaction)` +
 		` || ' (end it with ROLLBACK PREPARED or COMMIT PREPARED)'` +
 		` WHEN wait_event = 'SyncRep' THEN concat('session ', pid, ' (waits for a synchronous standby)')` +
-		` ELSE concat('session ', pid, ' (' || nullif(application_name, '') || ')') END` +
+		` ELSE concat('session ', pid, ' (' || nullif(application_name, '') || ')', ` + grant + `) END` +
 		` FROM (SELECT pid, virtualtransaction FROM pg_locks WHERE ` + inThisDatabase +
 		` AND pid IS DISTINCT FROM pg_backend_pid() AND ` + condition + `) AS holders` +
 		` LEFT JOIN pg_stat_activity USING (pid)`
@@ -210,11 +228,11 @@ func (s statements) probePooler() string {
 	return `SELECT pg_catalog.` + setIdleTimeout(s.probeTimeout)
 }
 
-// terminate ends the backend if it still holds the lock. Its pid may meanwhile belong to another backend, which holds
+// terminate ends the backend if it still has such a row. Its pid may meanwhile belong to another backend, which holds
 // the same key in another database. So the statement also compares the database.
-func (s statements) terminate(pid uint32) string {
+func terminate(pid uint32, row string) string {
 	return fmt.Sprintf(`SELECT pg_terminate_backend(pid) FROM pg_locks WHERE pid = %d AND %s AND %s`,
-		pid, s.row, inThisDatabase)
+		pid, row, inThisDatabase)
 }
 
 func setIdleTimeout(millis int64) string {

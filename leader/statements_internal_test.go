@@ -18,7 +18,7 @@ func TestPostgresTerminateIgnoresOtherDatabases(t *testing.T) {
 		t.Fatal(err)
 	}
 	for db, want := range map[*pgtest.DB]int{ours: 0, theirs: 1} {
-		result, err := safesql.Query(t.Context(), db.Connect(t).PgConn(), statements.terminate(holder.PgConn().PID()))
+		result, err := safesql.Query(t.Context(), db.Connect(t).PgConn(), terminate(holder.PgConn().PID(), statements.row))
 		if err != nil || len(result.Rows) != want {
 			t.Errorf("%d backends ended, %v; want %d", len(result.Rows), err, want)
 		}

@@ -69,8 +69,9 @@ func TestStepDownWaitsUntilLockConnectionCloses(t *testing.T) {
 			})
 		})
 		a := newReplica(t, pool, interval).run(t)
-		synctest.Wait()
+		time.Sleep(interval - time.Millisecond) // the connection of the first look closes too
 		a.requireLeader(t)
+		closed.Store(false)
 		if err := a.StepDown(t.Context(), time.Hour); err != nil {
 			t.Error(err)
 		}

@@ -44,26 +44,34 @@ type holder struct {
 
 // succeed is the check of a replica that has the lock and no term yet. It begins the term if nothing is in the way.
 func (e *Elector) succeed(ctx, bounded context.Context) error {
+	if e.nextLook.IsZero() { // the lock is new
+		// A backend that is stuck sending notifications to a silent leader is not ended by idle_session_timeout.
+		if _, err := safesql.Query(bounded, e.held.conn, `UNLISTEN *`); err != nil && !isServerError(err) {
+			return err
+		}
+		return e.lookIfDue(ctx, bounded, e.interval-e.interval/4) // if it hangs, the work still resumes within an interval
+	}
 	sent := time.Now()
-	outcome, err := e.held.ask(bounded, e.statements.begin())
+	outcome, err := e.held.ask(bounded, e.statements.begin(e.held.number))
 	switch {
 	case err != nil:
 		return err
 	case outcome == outcomeBlocked:
-		e.succession.pause = barrierPause
+		e.succession.pause, e.nextLook = barrierPause, sent // the look may be old when the term begins
 		e.metrics.waits.Set(1)
 		return e.removeBlockers(ctx, bounded)
+	case outcome == outcomeLeftovers:
+		e.endLeftovers(ctx, bounded, e.held)
 	case outcome != outcomeFree:
 		return e.outcomeError(outcome, e.held.pid)
 	}
-	if time.Since(sent) > e.interval { // too old for the first check of a term
+	if time.Since(sent) > e.interval || outcome != outcomeFree { // not good enough for the first check of a term
 		sent = time.Now()
 		if err := e.held.verify(bounded); err != nil {
 			return err
 		}
 	}
 	e.endSuccession()
-	e.nextLook = sent
 	if e.startTerm(ctx, e.held, sent) {
 		e.closeListener() // a leader does not wait for a release
 		e.logger.InfoContext(ctx, "background leader lock acquired",
@@ -114,10 +122,28 @@ func (e *Elector) removeBlockers(ctx, bounded context.Context) error {
 	}
 	if len(left) > 0 && len(before) > 0 && !s.warned {
 		s.warned = true
-		e.logger.WarnContext(ctx, "background leader cannot end transactions of earlier terms",
-			slog.String("blockers", names(left)))
+		e.logger.WarnContext(ctx, cannotEnd, slog.String("blockers", names(left)))
 	}
 	return nil
+}
+
+const cannotEnd = "background leader cannot end transactions of earlier terms"
+
+// endLeftovers ends the sessions whose transactions have the mark of an earlier term. They cannot commit any more, but
+// their row locks could block the work of this term for hours. What it cannot end, the next look tries again.
+func (e *Elector) endLeftovers(ctx, bounded context.Context, s *session) {
+	rows := e.statements.leftoverRows(e.held.number)
+	left, err := s.lookForHolders(bounded, holders(rows, "pg_signal_backend"))
+	left = slices.DeleteFunc(left, func(b holder) bool {
+		_, err := safesql.Query(bounded, s.conn, readsLocks+terminate(b.pid, rows))
+		return err == nil && b.pid != 0
+	})
+	if err != nil {
+		left = []holder{{name: "unknown: " + err.Error()}}
+	}
+	if e.held.hasLeftovers = len(left) > 0; e.held.hasLeftovers {
+		e.logger.WarnContext(ctx, cannotEnd, slog.String("blockers", names(left)))
+	}
 }
 
 // lookForHolders asks the server for holders of a lock.

@@ -18,6 +18,7 @@ var ErrLeadershipLost = errors.New("leader: leadership lost")
 // term is one period of leadership without interruption.
 type term struct {
 	termctx.Term
+	pass     termctx.Term              // a copy, by whose address Do knows its own contexts
 	checked  atomic.Pointer[time.Time] // when the last good check was sent
 	watchdog *time.Timer               // ends the term once it is stale
 	logEnd   func()                    // records the end in the metrics
@@ -34,7 +35,7 @@ type termContext struct {
 // with the same cause. Always call the cancel function. Safe for concurrent use.
 func (e *Elector) Term(parent context.Context) (context.Context, context.CancelFunc, bool) {
 	if t := e.leading(); t != nil {
-		if ctx, leave, ok := e.join(parent, t); ok {
+		if ctx, leave, ok := e.join(termctx.With(parent, &t.Term), t); ok {
 			return ctx, leave, true
 		}
 	}
@@ -75,7 +76,7 @@ func (e *Elector) nextTerm() <-chan struct{} {
 //
 // The result tells what happened:
 //   - (true, err): fn ran in one term and returned err.
-//   - (false, nil): the replica does not lead, so fn was not called.
+//   - (false, nil): the replica does not lead or is stopping (see [Elector.WithDrain]), so fn was not called.
 //   - (false, nil) and an INFO log line: the replica stopped leading before fn returned. Do drops fn's error, because a
 //     lost term is no failure of the work. If ctx has ended too, Do returns (true, err) instead.
 func (e *Elector) Do(ctx context.Context, fn func(context.Context) error) (bool, error) {
@@ -83,7 +84,12 @@ func (e *Elector) Do(ctx context.Context, fn func(context.Context) error) (bool,
 	if t == nil {
 		return false, nil
 	}
-	termCtx, leave, ok := e.join(ctx, t)
+	e.passes.Add(1) // first, so that a drain cannot miss this call
+	defer e.passes.Add(-1)
+	if e.isDraining() && termctx.From(ctx) != &t.pass {
+		return false, nil
+	}
+	termCtx, leave, ok := e.join(termctx.With(ctx, &t.pass), t)
 	if !ok {
 		return false, nil
 	}
@@ -109,10 +115,16 @@ func (e *Elector) startTerm(ctx context.Context, s *session, sent time.Time) boo
 	if ctx.Err() != nil || e.pendingStepDown != nil || e.isStale(sent) {
 		return false
 	}
-	t := &term{Term: termctx.Term{
-		Number: s.number, Guard: e.statements.guard(s),
-		Refused: func() { e.metrics.refused.Inc() },
-	}, contexts: make(map[*termContext]struct{})}
+	t := &term{Term: e.statements.guards(s), contexts: make(map[*termContext]struct{})}
+	t.Grace = min(e.interval, time.Second)
+	t.Refused = func(isOver bool) {
+		e.metrics.refused.Inc()
+		if isOver {
+			s.isRefused.Store(true)
+			e.endTermOf(t)
+		}
+	}
+	t.pass = t.Term
 	t.checked.Store(&sent)
 	t.watchdog = time.AfterFunc(e.untilStale(sent), func() { e.endStaleTerm(t) })
 	t.logEnd = e.metrics.terms.begin(func() time.Duration { return e.staleAfter() - time.Since(*t.checked.Load()) })
@@ -162,7 +174,7 @@ func (e *Elector) join(parent context.Context, t *term) (context.Context, contex
 	if e.current.Load() != t {
 		return nil, nil, false
 	}
-	ctx, cancel := context.WithCancelCause(termctx.With(parent, &t.Term))
+	ctx, cancel := context.WithCancelCause(parent)
 	m := &termContext{cancel: cancel}
 	t.contexts[m] = struct{}{}
 	leave := func() {

@@ -66,7 +66,7 @@ func TestLeaderAndStandbyReadTheClockOfARealServer(t *testing.T) {
 		corrects("a check", func() { e.check(t.Context(), t.Context()) })
 		if e.held != nil {
 			t.Cleanup(e.closeLockSession)
-			corrects("a second look", func() { _ = e.lookAgain(t.Context(), t.Context()) })
+			corrects("a second look", func() { _ = e.lookIfDue(t.Context(), t.Context(), time.Minute) })
 		}
 	}
 }

@@ -248,7 +248,7 @@ func TestStandbyListensOnlyBehindSessionPooler(t *testing.T) {
 				server.SetPooler(test.pooler)
 				newReplica(t, server.Client("second").Pool(t), interval, wakeOnRelease).run(t)
 				time.Sleep(2*interval + interval/2)
-				if got := count(server, "LISTEN") > 0; got != test.listens {
+				if got := count(server, " LISTEN") > 0; got != test.listens {
 					t.Errorf("the standby listens: %v, want %v", got, test.listens)
 				}
 			})
@@ -349,7 +349,7 @@ func TestNobodyListensWithoutWakeOnRelease(t *testing.T) {
 		time.Sleep(2*interval + interval/2)
 		a.stop()
 		<-a.returned
-		if got := count(server, "LISTEN") + count(server, "pg_notify"); got != 0 {
+		if got := count(server, " LISTEN") + count(server, "pg_notify"); got != 0 {
 			t.Errorf("%d statements listen or notify, want none", got)
 		}
 	})

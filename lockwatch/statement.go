@@ -71,7 +71,8 @@ func (c Config) statement() string {
 	if slices.ContainsFunc(c.Locks, func(lock Lock) bool { return slices.Contains(lock.Databases, AllDatabases) }) {
 		databases = "true"
 	}
-	return c.settings() + selectColumns(new(row).columns()) + fmt.Sprintf(pollSQL, strings.Join(classids, ","),
+	const inMemory = "SET LOCAL work_mem = '64MB'; " // else a large lock table goes through a temporary file
+	return c.settings() + inMemory + selectColumns(new(row).columns()) + fmt.Sprintf(pollSQL, strings.Join(classids, ","),
 		strings.Join(objids, ","), strings.Join(terms, ","), databases)
 }
 

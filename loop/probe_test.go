@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/loop"
 )
 
@@ -132,5 +133,18 @@ func TestHangingPassIsLoggedOnce(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// T14: Guarded work does not run in Boot, and does not fail the probe. Other errors of the same pass do.
+func TestBootLeavesGuardedWorkToTheFirstTick(t *testing.T) {
+	for _, other := range []error{nil, errBroken} {
+		ticker := newRig().ticker(t, func(ctx context.Context) error {
+			return errors.Join(other, leader.BeginFunc(ctx, nil, nil))
+		})
+		if boot, ready := ticker.Boot(t.Context()), ticker.Ready(t.Context()); !errors.Is(boot, other) ||
+			!errors.Is(ready, other) {
+			t.Errorf("Boot = %v, Ready = %v; want %v", boot, ready, other)
+		}
 	}
 }

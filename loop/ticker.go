@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
 // A pass that is still running when the next tick is due may hang, and is logged. These limits keep busy loops quiet,
@@ -50,6 +53,9 @@ func NewTicker(cfg Config, pass func(ctx context.Context) error) (*Ticker, error
 // Boot runs one pass even if the replica does not lead, to catch up on work that became due while the process was down.
 // It returns the result of the pass. Ready reports the same result until the first tick.
 //
+// The pass has no term, so leader.BeginFunc does nothing in it and returns leader.ErrNoTerm. That is no failure: Boot
+// returns nil, and the guarded work waits for the first tick.
+//
 // Call Boot before Run, and before the replica reports that it is ready.
 func (t *Ticker) Boot(ctx context.Context) error {
 	if !t.busy.CompareAndSwap(false, true) {
@@ -57,8 +63,22 @@ func (t *Ticker) Boot(ctx context.Context) error {
 	}
 	defer t.busy.Store(false)
 	_, err := t.call(ctx)
+	if onlyNeedsTerm(err) {
+		t.config.Logger.InfoContext(ctx, "background loop leaves guarded work to its first tick",
+			slog.String("loop", t.config.Name))
+		err = nil
+	}
 	t.report(err)
 	return err
+}
+
+// onlyNeedsTerm reports whether err is leader.ErrNoTerm, and was joined with no other error.
+func onlyNeedsTerm(err error) bool {
+	var joined interface{ Unwrap() []error }
+	if errors.As(err, &joined) && slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return !onlyNeedsTerm(e) }) {
+		return false
+	}
+	return errors.Is(err, termctx.ErrNoTerm)
 }
 
 // Run runs a pass at each tick while the replica leads, until ctx ends. It then returns nil. The first tick comes after

@@ -11,12 +11,16 @@ import (
 // (not its tests) may import. A folder may be listed before it exists.
 func mayImport() map[string][]string {
 	return map[string][]string{
-		"lockkey":                   nil,
-		"leader":                    {"internal/pgconnect", "internal/safesql", "internal/termctx", "lockkey"},
+		"lockkey": nil,
+		"leader": {
+			"internal/guardtx", "internal/hook", "internal/pgconnect", "internal/safesql", "internal/termctx", "lockkey",
+		},
+		"internal/guardtx":          {"internal/safesql"},
+		"internal/hook":             nil,
 		"leader/leadertest":         {"internal/termctx", "leader", "lockkey"},
 		"internal/termctx":          nil,
 		"worker":                    nil,
-		"loop":                      nil,
+		"loop":                      {"internal/termctx"},
 		"lockwatch":                 {"internal/pgconnect", "internal/safesql", "lockkey"},
 		"collector":                 {"lockkey", "lockwatch"},
 		"internal/exporter/history": {"lockkey", "lockwatch"},

@@ -104,6 +104,9 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 		return withKey(unlockCall, sql, func(key lockkey.Key) []pgproto3.BackendMessage {
 			return sess.unlockStatementLocked(key, sql)
 		})
+	case sql == "UNLISTEN *":
+		sess.channels = nil
+		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte("UNLISTEN")}}
 	case listenStatement.MatchString(sql):
 		sess.channels = append(sess.channels, listenStatement.FindStringSubmatch(sql)[1])
 		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte("LISTEN")}}

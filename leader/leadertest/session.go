@@ -192,18 +192,22 @@ func (sess *session) endLocked(fatalError []byte) {
 	close(sess.ended)
 }
 
-// goIdleLocked starts the timer of idle_session_timeout.
+// goIdleLocked starts the timer of idle_session_timeout or idle_in_transaction_session_timeout.
 func (sess *session) goIdleLocked() {
 	if sess.idleTimer != nil {
 		sess.idleTimer.Stop()
 	}
-	if sess.idleTimeout <= 0 || sess.closed {
+	timeout, code, kind := sess.idleTimeout, "57P05", "idle-session"
+	if sess.transaction != nil && sess.transaction.idleTimeout > 0 {
+		timeout, code, kind = sess.transaction.idleTimeout, "25P03", "idle-in-transaction"
+	}
+	if timeout <= 0 || sess.closed {
 		return
 	}
-	sess.idleTimer = time.AfterFunc(sess.idleTimeout, func() {
+	sess.idleTimer = time.AfterFunc(timeout, func() {
 		sess.server.mu.Lock()
 		defer sess.server.mu.Unlock()
-		sess.endLocked(fatal("57P05", "terminating connection due to idle-session timeout"))
+		sess.endLocked(fatal(code, "terminating connection due to "+kind+" timeout"))
 	})
 }
 

@@ -27,16 +27,18 @@ func (s *Server) ObserveCommits(observer func(Transaction)) {
 
 // transaction is the open transaction of a session.
 type transaction struct {
-	failed     bool
-	statements []string
-	shared     []lockkey.Key // advisory locks that it shares until its end
+	failed      bool
+	statements  []string
+	shared      []lockkey.Key // advisory locks that it shares until its end
+	idleTimeout time.Duration
 }
 
-// isGuard matches the statement of leader.Guard.
+// isGuard matches the guards and marks of package leader.
 var (
-	isGuard      = regexp.MustCompile(`^SELECT CASE WHEN NOT pg_catalog\.timestamptz_eq\(.*?'(.*?)\+00'`)
-	sharedGuard  = regexp.MustCompile(`pg_try_advisory_xact_lock_shared\('(-\d+)'`)
-	refusalGuard = regexp.MustCompile(`pg_catalog\.set_config\('(.*?)'`)
+	isGuard      = regexp.MustCompile(`^SELECT CASE WHEN NOT pg_catalog\.(?:timestamptz_eq\(.*?'(.*?)\+00'|pg_try_adv)`)
+	sharedGuard  = regexp.MustCompile(`WHEN (NOT )?pg_catalog\.pg_try_advisory_xact_lock_shared\('(-\d+)'`)
+	refusalGuard = regexp.MustCompile(`pg_catalog\.set_config\('(this .*?)'`)
+	guardTimeout = regexp.MustCompile(`'idle_in_transaction_session_timeout', '(\d+)'`)
 )
 
 // transactionStatementLocked runs a statement if it begins or ends a transaction, or if one has failed.
@@ -45,8 +47,11 @@ func (sess *session) transactionStatementLocked(sql string) (result []pgproto3.B
 		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte(tag)}}, true
 	}
 	switch {
-	case strings.HasPrefix(sql, "begin"):
+	case strings.HasPrefix(sql, "begin"), sql == "rollback; begin":
 		sess.transaction = &transaction{}
+		if mark, ok := strings.CutPrefix(sql, "begin; "); ok && isGuard.MatchString(mark) {
+			return sess.guardLocked(mark), true
+		}
 		return complete("BEGIN")
 	case sess.transaction == nil:
 		return nil, false
@@ -68,31 +73,33 @@ func (sess *session) transactionStatementLocked(sql string) (result []pgproto3.B
 	}
 }
 
-// guardLocked runs the statement of leader.Guard.
+// guardLocked runs a guard or a mark.
 func (sess *session) guardLocked(sql string) []pgproto3.BackendMessage {
 	const layout = "2006-01-02 15:04:05.999999"
-	const otherServer, replaced = 0, 2
-	refuse := func(reason int) []pgproto3.BackendMessage {
-		name := refusalGuard.FindAllStringSubmatch(sql, -1)[reason][1]
-		return []pgproto3.BackendMessage{failure("42602", `invalid configuration parameter name "`+name+`"`)}
+	refuse := func(last bool) []pgproto3.BackendMessage {
+		reasons := refusalGuard.FindAllStringSubmatch(sql, -1)
+		if last {
+			reasons = reasons[len(reasons)-1:]
+		}
+		return []pgproto3.BackendMessage{failure("42602", `invalid configuration parameter name "`+reasons[0][1]+`"`)}
 	}
-	var keys []lockkey.Key // of the term, of the barrier, of the term
+	started := sess.server.started.UTC().Truncate(time.Microsecond).Format(layout)
+	if want := isGuard.FindStringSubmatch(sql)[1]; want != "" && want != started {
+		return refuse(false)
+	}
 	for _, match := range sharedGuard.FindAllStringSubmatch(sql, -1) {
-		key, err := lockkey.Parse(match[1])
+		key, err := lockkey.Parse(match[2])
 		if err != nil {
 			return []pgproto3.BackendMessage{failure("22P02", err.Error())}
 		}
-		keys = append(keys, key)
+		if sess.shareLocked(key) == (match[1] == "") {
+			return refuse(true)
+		}
 	}
-	started := sess.server.started.UTC().Truncate(time.Microsecond).Format(layout)
-	switch {
-	case isGuard.FindStringSubmatch(sql)[1] != started:
-		return refuse(otherServer)
-	case sess.shareLocked(keys[0]) || !sess.shareLocked(keys[1]) || sess.shareLocked(keys[2]):
-		return refuse(replaced)
-	default:
-		return oneRow(nil)
+	if millis := guardTimeout.FindStringSubmatch(sql); millis != nil && sess.transaction != nil {
+		sess.transaction.idleTimeout, _ = time.ParseDuration(millis[1] + "ms")
 	}
+	return oneRow(nil)
 }
 
 // shareLocked implements pg_try_advisory_xact_lock_shared. Outside a transaction it keeps no lock.
