@@ -20,9 +20,9 @@ spec:
     metadata:
       labels: {app: api}
     spec:
-      # 5 s for preStop, 10 s for the workers to stop, and 5 s to spare. The elector releases the lock within the first
-      # 2 s after SIGTERM, so another replica leads while slow workers stop.
-      terminationGracePeriodSeconds: 20
+      # 5 s for preStop, 20 s for the running pass (WithDrain), 10 s for the workers to stop, and 5 s to spare. The
+      # elector releases the lock within 2 s after the pass, so another replica leads while slow workers stop.
+      terminationGracePeriodSeconds: 40
       containers:
         - name: api
           image: registry.example.com/api:1.0.0

@@ -24,7 +24,13 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	elector, err := newElector(ctx, os.Getenv("DATABASE_URL"))
+	defer db.Close()
+	pool, err := newPool(ctx, os.Getenv("DATABASE_URL"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer pool.Close()
+	elector, err := leader.New(leader.Config{Pool: pool})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -40,18 +46,14 @@ func main() {
 	}
 }
 
-// newElector returns an elector with a pool of its own, because it needs pgx.
-func newElector(ctx context.Context, database string) (*leader.Elector, error) {
+// newPool returns a pool for the elector, which needs pgx.
+func newPool(ctx context.Context, database string) (*pgxpool.Pool, error) {
 	config, err := pgxpool.ParseConfig(database)
 	if err != nil {
 		return nil, err
 	}
 	config.MaxConns = 1
-	pool, err := pgxpool.NewWithConfig(ctx, config)
-	if err != nil {
-		return nil, err
-	}
-	return leader.New(leader.Config{Pool: pool})
+	return pgxpool.NewWithConfig(ctx, config)
 }
 
 // payInterest commits only if this replica still leads.

@@ -23,6 +23,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer pool.Close()
 	elector, err := leader.New(leader.Config{Pool: pool})
 	if err != nil {
 		log.Fatal(err)

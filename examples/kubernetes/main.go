@@ -1,5 +1,5 @@
-// Command kubernetes is a service with a background job. When Kubernetes stops this replica, another one leads before
-// this one has finished its requests.
+// Command kubernetes is a service with a background job. When Kubernetes stops this replica, the running job
+// finishes. Then another replica leads, and this one finishes its requests.
 package main
 
 import (
@@ -23,21 +23,23 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer pool.Close()
 	elector, err := leader.New(leader.Config{Pool: pool, WakeOnRelease: true}) // a standby takes over at once
 	if err != nil {
 		log.Fatal(err)
 	}
 	http.HandleFunc("GET /readyz", func(http.ResponseWriter, *http.Request) {}) // a standby is ready too
 	http.HandleFunc("POST /step-down", stepDown(elector))
-	go work(ctx, elector)
 	if err := serve(ctx, elector); err != nil {
 		log.Fatal(err)
 	}
 }
 
-// serve answers requests until SIGTERM. Then it first lets another replica lead. The requests that this one has
-// accepted have 10 seconds to finish.
-func serve(ctx context.Context, elector *leader.Elector) error {
+// serve works and answers requests until SIGTERM. Then the running job has 20 seconds to finish, and another replica
+// leads. After that, the requests that this one has accepted have 10 seconds.
+func serve(sigterm context.Context, elector *leader.Elector) error {
+	ctx := elector.WithDrain(sigterm, 20*time.Second)
+	go work(ctx, elector)
 	server := &http.Server{Addr: ":9090", ReadHeaderTimeout: 5 * time.Second}
 	go func() { log.Print(server.ListenAndServe()) }()
 	if err := elector.Run(ctx); err != nil {

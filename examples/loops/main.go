@@ -34,6 +34,7 @@ func run(ctx context.Context, metrics prometheus.Registerer) error {
 	if err != nil {
 		return err
 	}
+	defer pool.Close()
 	elector, err := leader.New(leader.Config{Pool: pool, Registerer: metrics})
 	if err != nil {
 		return err
@@ -45,7 +46,7 @@ func run(ctx context.Context, metrics prometheus.Registerer) error {
 	if err != nil {
 		return err
 	}
-	supervisor, err := worker.New(worker.Config{Registerer: metrics})
+	supervisor, err := worker.New(worker.Config{RetryExhausted: time.Minute, Registerer: metrics})
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func run(ctx context.Context, metrics prometheus.Registerer) error {
 		}
 	})
 	go func() { log.Print(http.ListenAndServe("localhost:9090", nil)) }()
-	return supervisor.Run(ctx) // until SIGTERM
+	return supervisor.Run(elector.WithDrain(ctx, 20*time.Second)) // until SIGTERM, and then until the pass has ended
 }
 
 type reminder struct {
