@@ -80,7 +80,9 @@ func TestLoadDutyCycleAtAHundredThousandLocks(t *testing.T) {
 		locks = 100_000
 		every = 200 * time.Millisecond
 	)
-	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"max_locks_per_transaction": "2048"}})
+	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{
+		"max_locks_per_transaction": "2048", "temp_file_limit": "0", // a reading needs no temporary file
+	}})
 	w, log := watchLocks(t, server, every, 0, lockwatch.Lock{Name: "leader", Key: lockkey.BackgroundLeader()})
 	await(t, w, "up", func(s lockwatch.Snapshot) bool { return s.Err == nil })
 	crowd := connectAs(t, server.DSN("postgres"), "")

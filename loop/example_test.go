@@ -68,13 +68,13 @@ func serve(ctx context.Context, database string, registerer prometheus.Registere
 	return nil
 }
 
-// If a worker is exhausted, this replica gives up leadership until the process ends.
+// If a worker is exhausted, another replica gets the chance to run it. This one tries again later.
 func Example_stepDownWhenExhausted() {
 	var elector *leader.Elector // made with leader.New
 	supervisor, err := worker.New(worker.Config{
+		RetryExhausted: time.Minute,
 		OnExhausted: func(ctx context.Context, _ string, _ error) {
-			const forever = 100 * 365 * 24 * time.Hour
-			_ = elector.StepDown(ctx, forever) // the elector logs the error
+			_ = elector.StepDown(ctx, 2*leader.DefaultCheckInterval) // the elector logs the error
 		},
 	})
 	_, _ = supervisor, err
