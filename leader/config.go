@@ -2,6 +2,7 @@ package leader
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -28,7 +29,7 @@ type Config struct {
 	Pool *pgxpool.Pool
 
 	// CheckInterval is how often a standby asks for the lock and the leader verifies it. A check that takes longer has
-	// failed. Zero and negative values mean DefaultCheckInterval. New refuses less than 10 ms. If a leader falls silent,
+	// failed. Zero and negative values mean DefaultCheckInterval. New warns below 10 ms. If a leader falls silent,
 	// the server releases its lock after four intervals.
 	CheckInterval time.Duration
 
@@ -95,22 +96,22 @@ func (c Config) withElection() (Config, error) {
 }
 
 // New returns an Elector, which takes part in the election when you call [Elector.Run]. New does not use the database.
-// It returns [ErrNilPool] if Config.Pool is nil, and an error if CheckInterval is too short, if Election is not a valid
-// name, or if Registerer refuses a metric.
+// It returns [ErrNilPool] if Config.Pool is nil, and an error if Election is not a valid name,
+// or if Registerer refuses a metric.
 func New(cfg Config) (*Elector, error) {
 	const shortest = 10 * time.Millisecond
 	if cfg.Pool == nil {
 		return nil, ErrNilPool
-	}
-	if cfg.CheckInterval > 0 && cfg.CheckInterval < shortest {
-		return nil, fmt.Errorf("leader: new elector: Config.CheckInterval is %v, want at least %v: "+
-			"a time.Duration needs a unit, as in %d * time.Second", cfg.CheckInterval, shortest, cfg.CheckInterval)
 	}
 	cfg, err := cfg.withElection()
 	if err != nil {
 		return nil, fmt.Errorf("leader: new elector: Config.Election: %w", err)
 	}
 	cfg = cfg.withDefaults()
+	if cfg.CheckInterval < shortest {
+		cfg.Logger.WarnContext(context.Background(), "background leader has a very short CheckInterval",
+			slog.Duration("interval", cfg.CheckInterval), slog.String("hint", "it needs a unit, as in 5 * time.Second"))
+	}
 	metrics, err := newMetrics(cfg.Registerer)
 	if err != nil {
 		return nil, fmt.Errorf("leader: new elector: %w", err)

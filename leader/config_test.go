@@ -20,17 +20,14 @@ func TestNewRequiresPool(t *testing.T) {
 	}
 }
 
-// T13, R19: New refuses a CheckInterval without a unit, which is a number of nanoseconds, and says so.
-func TestNewRefusesCheckIntervalWithoutUnit(t *testing.T) {
+// T13, R19: New warns about a CheckInterval without a unit, which is a number of nanoseconds.
+func TestNewWarnsAboutCheckIntervalWithoutUnit(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
-		pool := server.Client("a").Pool(t)
-		_, err := leader.New(leader.Config{Pool: pool, CheckInterval: 5})
-		if err == nil || !strings.Contains(err.Error(), "CheckInterval is 5ns") ||
-			!strings.Contains(err.Error(), "as in 5 * time.Second") {
-			t.Errorf("New = %v", err)
-		}
-		if _, err := leader.New(leader.Config{Pool: pool, CheckInterval: 10 * time.Millisecond}); err != nil {
-			t.Errorf("New with the shortest CheckInterval: %v", err)
+		for every, want := range map[time.Duration]int{5: 1, 10 * time.Millisecond: 0, 0: 0} {
+			r := newReplica(t, server.Client("a").Pool(t), every)
+			if got := r.logs.With("WARN background leader has a very short CheckInterval"); len(got) != want {
+				t.Errorf("%v: %q", every, got)
+			}
 		}
 	})
 }
