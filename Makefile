@@ -171,7 +171,7 @@ chaos-simulated: ## Like chaos, but on a simulated server for HOURS (1000) of si
 	@LEADER_CHAOS_HOURS=$(HOURS) LEADER_CHAOS_SEED=$(SEED) $(GO) -C leader $(LONG) -timeout 0 -run '^TestChaosSimulated$$'
 
 # Packages whose tests depend on the PostgreSQL version. LEADER_EXPORTER_PG_MAJOR makes pgtest check the version.
-MATRIX_PACKAGES = $(wildcard ./collector ./internal/testing/pgserver ./leader ./lockwatch)
+MATRIX_PACKAGES = $(wildcard ./collector ./internal/testing/pgserver ./leader ./lockwatch ./schedule)
 
 # To include the long tests: make test-matrix MATRIX_FLAGS='-tags long'
 MATRIX_FLAGS =

@@ -24,6 +24,7 @@ nav:
       - getting-started.md
       - install.md
       - loops.md
+      - schedule.md
       - replace-lock-loop.md
       - leader.md
       - high-availability.md

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/plexsphere/leader-exporter/internal/metric"
 )
 
 // metrics are what an Elector reports to Prometheus.
@@ -45,22 +47,10 @@ func newMetrics(reg prometheus.Registerer) (metrics, error) {
 }
 
 // register registers the metric, or returns the one that reg already has under that name.
-func register[M prometheus.Collector](reg prometheus.Registerer, name string, metric M) (M, error) {
-	if reg == nil {
-		return metric, nil
-	}
-	err := reg.Register(metric)
-	if err == nil {
-		return metric, nil
-	}
-	var taken prometheus.AlreadyRegisteredError
-	if !errors.As(err, &taken) {
-		return metric, fmt.Errorf("register %s: %w "+
+func register[M prometheus.Collector](reg prometheus.Registerer, name string, m M) (M, error) {
+	if err := metric.Share(reg, &m); err != nil {
+		return m, fmt.Errorf("register %s: %w "+
 			"(electors that share a Registerer must all have a Config.Election, or none)", name, err)
 	}
-	existing, ok := taken.ExistingCollector.(M)
-	if !ok {
-		return metric, fmt.Errorf("register %s: the registry holds a %T under that name", name, taken.ExistingCollector)
-	}
-	return existing, nil
+	return m, nil
 }

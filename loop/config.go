@@ -40,6 +40,10 @@ type Config struct {
 	//
 	// All loops of a process share one Registerer. Give each loop a different name: duplicates are not detected.
 	Registerer prometheus.Registerer
+
+	// Timeout ends the context of a Ticker's pass after this time. Zero and negative values mean no limit. Set it if a
+	// healthy pass takes more than ten minutes, so that it is not reported as stalled. A WhileLeader ignores it.
+	Timeout time.Duration
 }
 
 // withDefaults returns c with defaults for the fields that are not set.

@@ -11,9 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 	"github.com/plexsphere/leader-exporter/loop"
+	"github.com/plexsphere/leader-exporter/schedule"
 	"github.com/plexsphere/leader-exporter/worker"
 )
 
@@ -216,6 +219,12 @@ func TestMetricsAreWellFormed(t *testing.T) {
 		r := newReplica(t, leadertest.NewServer(t), "a")
 		r.run(t, r.supervisor.Run)
 		pass(time.Minute)
+		job := schedule.Config{
+			Name: "job", Spec: "@daily", Timeout: time.Hour, Pool: &pgxpool.Pool{}, Leader: r.elector, Registerer: r.registry,
+		}
+		if _, err := schedule.New(job, func(context.Context, time.Time) error { return nil }); err != nil {
+			t.Fatal(err)
+		}
 		requireMetrics(t, r.registry)
 	})
 }

@@ -10,22 +10,19 @@ import (
 	"sync/atomic"
 	"time"
 
+	passes "github.com/plexsphere/leader-exporter/internal/pass"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
-// A pass that is still running when the next tick is due may hang, and is logged. These limits keep busy loops quiet,
-// and warn about daily ones before an alert fires.
-const (
-	minPatience = time.Minute
-	maxPatience = 10 * time.Minute
-)
-
 // Ticker runs a pass at a fixed interval while its replica leads. Create one with [NewTicker].
+//
+// Each process counts from its own start. For a period of an hour or more, use package schedule.
 type Ticker struct {
-	config  Config
-	pass    func(ctx context.Context) error
-	metrics *metrics
-	busy    atomic.Bool // Run or Boot is active
+	config Config
+	pass   func(ctx context.Context) error
+	runner passes.Runner
+	due    atomic.Pointer[time.Time] // the first tick after the last one that succeeded or found a standby
+	busy   atomic.Bool               // Run or Boot is active
 
 	mu         sync.Mutex
 	lastResult error // returned by Ready; guarded by mu
@@ -42,12 +39,15 @@ func NewTicker(cfg Config, pass func(ctx context.Context) error) (*Ticker, error
 	if err != nil {
 		return nil, fmt.Errorf("loop: new ticker %q: %w", cfg.Name, err)
 	}
-	metrics, err := register(cfg.Registerer, cfg.Name)
+	metrics, err := passes.Register(cfg.Registerer, cfg.Name)
 	if err != nil {
 		return nil, fmt.Errorf("loop: new ticker %q: %w", cfg.Name, err)
 	}
-	metrics.addTicks(cfg.Name)
-	return &Ticker{config: cfg, pass: pass, metrics: metrics}, nil
+	t := &Ticker{config: cfg, pass: pass}
+	t.runner = passes.Runner{Metrics: metrics, Logger: cfg.Logger, Every: cfg.Every, Timeout: cfg.Timeout}
+	t.due.Store(new(time.Now().Add(cfg.Every)))
+	metrics.AddPasses(cfg.Every, cfg.Timeout, func() (time.Time, bool) { return *t.due.Load(), true })
+	return t, nil
 }
 
 // Boot runs one pass even if the replica does not lead, to catch up on work that became due while the process was down.
@@ -62,7 +62,7 @@ func (t *Ticker) Boot(ctx context.Context) error {
 		return fmt.Errorf("loop: boot %q: Run or Boot is already active", t.config.Name)
 	}
 	defer t.busy.Store(false)
-	_, err := t.call(ctx)
+	_, err := t.runner.Call(ctx, t.pass)
 	if onlyNeedsTerm(err) {
 		t.config.Logger.InfoContext(ctx, "background loop leaves guarded work to its first tick",
 			slog.String("loop", t.config.Name))
@@ -95,6 +95,8 @@ func (t *Ticker) Run(ctx context.Context) error {
 	defer t.busy.Store(false)
 	ticker := time.NewTicker(t.config.Every)
 	defer ticker.Stop()
+	start := time.Now()
+	t.due.Store(new(start.Add(t.config.Every)))
 	for {
 		select {
 		case <-ctx.Done():
@@ -104,68 +106,33 @@ func (t *Ticker) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		t.tick(ctx)
+		if t.tick(ctx) {
+			t.due.Store(new(time.Now().Add(t.config.Every - time.Since(start)%t.config.Every)))
+		}
 	}
 }
 
-// tick runs a pass if the replica leads, and records its result.
-func (t *Ticker) tick(ctx context.Context) {
+// tick runs a pass if the replica leads, and records its result. It returns false if the work is still due.
+func (t *Ticker) tick(ctx context.Context) bool {
 	var called, panicked bool
 	var took time.Duration
 	kept, err := t.config.Leader.Do(ctx, func(term context.Context) (err error) {
 		called = true
 		start := time.Now()
-		panicked, err = t.call(term)
+		panicked, err = t.runner.Call(term, t.pass)
 		took = time.Since(start)
 		return err
 	})
 	if !called {
 		t.report(nil) // a standby is always ready
-		return
+		return true
 	}
-	result := resultOf(kept, panicked, err, ctx.Err())
-	t.metrics.tick(t.config.Name, result, took)
-	switch {
-	case result == resultLost, !kept:
-		return
-	case err != nil:
-		t.config.Logger.WarnContext(ctx, "background loop tick failed", slog.String("loop", t.config.Name),
-			slog.Any("error", err))
+	isLost := !kept || !panicked && err != nil && ctx.Err() != nil
+	t.runner.End(ctx, took, panicked, isLost, err)
+	if !isLost {
+		t.report(err)
 	}
-	t.report(err)
-}
-
-// resultOf returns the result of a pass. kept reports whether the term outlasted the pass, stopped is the error of the
-// loop's own context.
-func resultOf(kept, panicked bool, err, stopped error) result {
-	switch {
-	case panicked:
-		return resultPanic
-	case !kept, err != nil && stopped != nil:
-		return resultLost
-	case err != nil:
-		return resultError
-	default:
-		return resultOK
-	}
-}
-
-// call runs one pass. It logs a panic and returns it as an error.
-func (t *Ticker) call(ctx context.Context) (panicked bool, err error) {
-	defer t.metrics.begin(t.config.Name)()
-	patience := min(max(t.config.Every, minPatience), maxPatience)
-	warning := time.AfterFunc(patience, func() {
-		t.config.Logger.WarnContext(ctx, "background loop tick is still running", slog.String("loop", t.config.Name),
-			slog.Duration("after", patience))
-	})
-	defer warning.Stop()
-	p, err := call(func() error { return t.pass(ctx) })
-	if p == nil {
-		return false, err
-	}
-	t.config.Logger.ErrorContext(ctx, "background loop tick panicked", slog.String("loop", t.config.Name),
-		slog.Any("panic", p.value), slog.String("stack", string(p.stack)))
-	return true, fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", t.config.Name, p.value)
+	return !isLost && err == nil
 }
 
 // report sets the error that Ready returns.

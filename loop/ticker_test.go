@@ -287,3 +287,41 @@ func TestConstructorsRejectIncompleteConfig(t *testing.T) {
 		}
 	}
 }
+
+// T15: Timeout fails a pass. The due time stays in the past until a pass succeeds or the replica is a standby.
+func TestTimeoutFailsAPassAndItStaysDue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, begin := newRig(), time.Now()
+		var hangs atomic.Bool
+		cfg := r.config()
+		cfg.Timeout = every / 4
+		ticker, err := loop.NewTicker(cfg, func(ctx context.Context) error {
+			if hangs.Load() {
+				return untilStop(ctx)
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		requireDue := func(tick time.Duration) {
+			t.Helper()
+			got := r.family(t, "due_timestamp_seconds").GetMetric()[0].GetGauge().GetValue()
+			if want := begin.Add(tick * every).Unix(); got != float64(want) {
+				t.Errorf("due at %f, want %d", got, want)
+			}
+		}
+		requireDue(1)
+		r.run(t, ticker.Run)
+		pass(every + every/2)
+		requireDue(2)
+		hangs.Store(true)
+		r.elector.Lead()
+		pass(2 * every)
+		requireDue(2)
+		hangs.Store(false)
+		pass(every)
+		requireDue(5)
+		r.requireTicks(t, 1, 2, 0, 0)
+	})
+}

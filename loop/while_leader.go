@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"log/slog"
 	"sync/atomic"
+
+	"github.com/plexsphere/leader-exporter/internal/pass"
 )
 
 // WhileLeader calls a long-running function once per term, while its replica leads. Create one with [NewWhileLeader].
 type WhileLeader struct {
 	config  Config
 	run     func(ctx context.Context) error
-	metrics *metrics
+	metrics *pass.Metrics
 	busy    atomic.Bool // Run is active
 }
 
@@ -23,7 +25,7 @@ func NewWhileLeader(cfg Config, run func(ctx context.Context) error) (*WhileLead
 	if err := cfg.validate(run == nil); err != nil {
 		return nil, fmt.Errorf("loop: new while-leader %q: %w", cfg.Name, err)
 	}
-	metrics, err := register(cfg.Registerer, cfg.Name)
+	metrics, err := pass.Register(cfg.Registerer, cfg.Name)
 	if err != nil {
 		return nil, fmt.Errorf("loop: new while-leader %q: %w", cfg.Name, err)
 	}
@@ -82,6 +84,6 @@ func isContextError(ctx context.Context, err error) bool {
 }
 
 func (w *WhileLeader) call(term context.Context) error {
-	defer w.metrics.begin(w.config.Name)()
+	defer w.metrics.Begin()()
 	return w.run(term)
 }

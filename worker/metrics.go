@@ -2,9 +2,10 @@ package worker
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/plexsphere/leader-exporter/internal/metric"
 )
 
 // metrics are the metrics of all workers. Each has the label worker.
@@ -33,29 +34,8 @@ func register(reg prometheus.Registerer) (*metrics, error) {
 			Help: "Failures of the worker by a panic or a call of runtime.Goexit.",
 		}, []string{"worker"}),
 	}
-	if reg == nil {
-		return m, nil
-	}
-	var problems [4]error
-	m.up, problems[0] = registered(reg, m.up)
-	m.exhausted, problems[1] = registered(reg, m.exhausted)
-	m.restarts, problems[2] = registered(reg, m.restarts)
-	m.panics, problems[3] = registered(reg, m.panics)
-	return m, errors.Join(problems[:]...)
-}
-
-// registered registers the metric, or returns the one that reg already has.
-func registered[M prometheus.Collector](reg prometheus.Registerer, metric M) (M, error) {
-	err := reg.Register(metric)
-	var taken prometheus.AlreadyRegisteredError
-	if !errors.As(err, &taken) {
-		return metric, err
-	}
-	existing, ok := taken.ExistingCollector.(M)
-	if !ok {
-		return metric, fmt.Errorf("the registry has a %T with the name of a %T", taken.ExistingCollector, metric)
-	}
-	return existing, nil
+	return m, errors.Join(metric.Share(reg, &m.up), metric.Share(reg, &m.exhausted), metric.Share(reg, &m.restarts),
+		metric.Share(reg, &m.panics))
 }
 
 // add creates the series of a worker.

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/catch"
 )
 
 // worker is one worker. The goroutine of supervise owns restarts. Supervisor.mu guards the fields after it.
@@ -88,14 +90,14 @@ func (s *Supervisor) attempt(ctx context.Context, w *worker) error {
 
 // guard calls fn. It logs and counts a panic, and returns it as an error.
 func (s *Supervisor) guard(ctx context.Context, name string, fn func() error) error {
-	panicked, err := call(fn)
+	panicked, err := catch.Call(fn)
 	if panicked == nil {
 		return err
 	}
 	s.metrics.panics.WithLabelValues(name).Inc()
 	s.config.Logger.ErrorContext(ctx, "background worker panicked",
 		slog.String("worker", name), slog.Any("panic", panicked.Value), slog.String("stack", string(panicked.Stack)))
-	return panicked
+	return (*PanicError)(panicked)
 }
 
 // logEnd logs the error of a worker that was stopped, unless the error only says that its context has ended.

@@ -106,3 +106,19 @@ func TestLeaderMovesOnRequest(t *testing.T) {
 	second.pressCtrlC(t)
 	first.pressCtrlC(t)
 }
+
+func TestScheduledExampleWritesInvoices(t *testing.T) {
+	t.Parallel()
+	requireShown(t, "docs/schedule.md", "../../examples/schedule/main.go")
+	db := pgtest.Database(t)
+	conn := db.Connect(t)
+	if _, err := conn.Exec(t.Context(), block(t, "examples/README.md", "sql", "invoices")); err != nil {
+		t.Fatal(err)
+	}
+	source := replace(t, example(t, "schedule"), "0 3 * * *", "@every 50ms")
+	program := startProgram(t, replace(t, source, ":9090", ":0"), db)
+	pgtest.Eventually(t, maxWait, "an invoice", func() (bool, string) {
+		return conn.QueryRow(t.Context(), `SELECT FROM invoices`).Scan() == nil, program.output.String()
+	})
+	program.pressCtrlC(t)
+}

@@ -5,15 +5,18 @@ package termctx
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 )
 
 // ErrNoTerm is leader.ErrNoTerm.
 var ErrNoTerm = errors.New("leader: the context does not belong to a term: get it from Do, Term or Wait")
 
-// Term is what functions of package leader need to know of a term.
+// Term is what the packages leader and schedule need to know of a term.
 type Term struct {
-	Number uint64 // see leader.Elector.Fence
+	Number   uint64    // see leader.Elector.Fence
+	Election string    // the key of its lock
+	Jobs     *sync.Map // the names of the scheduled jobs that run in the term
 	// Guard is the statement that fails in a transaction that must not commit. Without one, a guarded transaction is
 	// refused only when its context has ended.
 	Guard string

@@ -35,6 +35,7 @@ func (e *Elector) Lead() {
 	}
 	e.terms++
 	e.term = &term{Term: termctx.Term{Number: e.terms}, contexts: make(map[*context.CancelCauseFunc]struct{})}
+	e.term.Jobs = new(sync.Map)
 	if e.nextTermBegan != nil {
 		close(e.nextTermBegan)
 		e.nextTermBegan = nil

@@ -1,0 +1,125 @@
+package schedule
+
+import (
+	"errors"
+	"fmt"
+	"math/bits"
+	"strings"
+	"time"
+
+	cron "github.com/netresearch/go-cron"
+)
+
+// calendar computes due times.
+type calendar struct {
+	every time.Duration      // of @every
+	wall  *cron.SpecSchedule // otherwise; it gets and returns local times as if they were in UTC
+	zone  *time.Location
+}
+
+func parse(spec string, zone *time.Location) (calendar, error) {
+	if text, ok := strings.CutPrefix(spec, "@every "); ok {
+		every, err := time.ParseDuration(text)
+		if err == nil && (every <= 0 || every%time.Millisecond != 0) {
+			err = errors.New("the period must be a positive number of milliseconds")
+		}
+		return calendar{every: every, zone: zone}, err
+	}
+	if strings.Contains(spec, "TZ=") {
+		return calendar{}, errors.New("set the time zone in Config.Location")
+	}
+	const fields = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow
+	const longestWait = 9 // years until the next 29 February
+	parsed, err := cron.MustNewParser(fields | cron.Descriptor | cron.DowOrDom).WithMaxSearchYears(longestWait).Parse(spec)
+	if err != nil {
+		return calendar{}, fmt.Errorf("want minute, hour, day, month and weekday, or a name such as @daily: %w", err)
+	}
+	wall, ok := parsed.(*cron.SpecSchedule)
+	if !ok || wall.Next(time.Now().UTC()).IsZero() {
+		return calendar{}, errors.New("it is never due, because no date matches it")
+	}
+	wall.Location = time.UTC
+	return calendar{wall: wall, zone: zone}, nil
+}
+
+// perDay returns in how many hours of a day, and in how many minutes of those, a job is due.
+func (c calendar) perDay() (hours, minutes int) {
+	if c.wall == nil {
+		return 0, 0
+	}
+	return bits.OnesCount64(c.wall.Hour & (1<<24 - 1)), bits.OnesCount64(c.wall.Minute & (1<<60 - 1))
+}
+
+// next returns the first due time that is later than after.
+//
+// When the clocks change, a job that runs in every hour goes by the time that passes. For any other job, each local
+// time counts once: a repeated one at its first occurrence, and a missing one at the change.
+func (c calendar) next(after time.Time) time.Time {
+	if c.wall == nil {
+		period := c.every.Milliseconds()
+		return time.UnixMilli((after.UnixMilli()/period + 1) * period)
+	}
+	hours, _ := c.perDay()
+	for at := after; ; { // through the periods in which the zone has one offset
+		start, end := at.In(c.zone).ZoneBounds()
+		from := after.Add(c.offset(at))
+		last := start.Add(-time.Nanosecond)
+		if reached := last.Add(c.offset(last)); hours < 24 && (after.Before(start) || from.Before(reached)) {
+			from = reached
+		}
+		due := later(at, c.wall.Next(from.UTC()).Add(-c.offset(at)))
+		if end.IsZero() {
+			return due
+		}
+		if !end.After(at) { // what package time says on the last day of a leap year
+			end = at.Add(time.Hour)
+		}
+		if due.Before(end) {
+			return due
+		}
+		after, at = end.Add(-time.Nanosecond), end
+	}
+}
+
+func (c calendar) offset(at time.Time) time.Duration {
+	_, seconds := at.In(c.zone).Zone()
+	return time.Duration(seconds) * time.Second
+}
+
+// count returns the number of due times that are later than after, and not later than until. Of a cron spec it counts
+// at most a million.
+func (c calendar) count(after, until time.Time) (n int64) {
+	if c.wall == nil {
+		return until.UnixMilli()/c.every.Milliseconds() - after.UnixMilli()/c.every.Milliseconds()
+	}
+	for due := c.next(after); !due.After(until) && n < 1_000_000; due = c.next(due) {
+		n++
+	}
+	return n
+}
+
+// replan returns the first due time of a job that had another spec. By that one, it last ran for last, and was next due
+// at planned. If a daily job moves to another hour, it neither runs twice that day nor leaves the day out.
+func (c calendar) replan(last, planned, now time.Time) time.Time {
+	due := c.next(later(last, now))
+	if hours, minutes := c.perDay(); hours*minutes != 1 {
+		return due
+	}
+	day := func(at time.Time) string { return at.In(c.zone).Format(time.DateOnly) }
+	if day(due) == day(last) {
+		return c.next(due)
+	}
+	for passed := c.next(now.Add(-25 * time.Hour)); passed.Before(due); passed = c.next(passed) {
+		if day(passed) == day(planned) && day(passed) > day(last) {
+			return passed
+		}
+	}
+	return due
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,108 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/plexsphere/leader-exporter/internal/pass"
+	"github.com/plexsphere/leader-exporter/loop"
+)
+
+// Leader tells a job whether its replica leads. leader.Elector and leadertest.Elector implement it.
+type Leader interface {
+	loop.Leader
+	IsLeader() bool
+}
+
+// Config configures a [Job].
+type Config struct {
+	// Name identifies the job in the table, and in the label and the log attribute loop. Required. It has up to 200 bytes
+	// of UTF-8, and must differ from the names of the other jobs and loops. With a new name, a job starts afresh.
+	Name string
+
+	// Spec says when the job is due. Required. It is cron's five fields, as in "0 3 * * *"; or @hourly, @daily, @weekly,
+	// @monthly or @yearly; or a period, as in "@every 90s", whose multiples count from 1970 in UTC.
+	Spec string
+
+	// Location is the time zone of Spec. Nil means UTC.
+	Location *time.Location
+
+	// Pool provides the connections, to the database of the leader's lock. Required. A job that waits holds none.
+	Pool *pgxpool.Pool
+
+	// Leader decides which replica runs the job. Required. Usually a *leader.Elector.
+	Leader Leader
+
+	// Timeout ends the context of a run after this time. Zero means no limit. Set it if a healthy run takes more than ten
+	// minutes, so that it is not reported as stalled.
+	Timeout time.Duration
+
+	// Logger logs failures, long runs and missed due times. Nil means slog.Default().
+	Logger *slog.Logger
+
+	// Registerer registers the metrics plexsphere_background_loop_..., which the alerts need. Nil means no metrics.
+	Registerer prometheus.Registerer
+}
+
+// NewTx returns a job whose work is a transaction. It commits exactly once for each due time that runs, together with
+// the move to the next due time. If work returns an error or panics, both are rolled back and tried again. work must
+// neither commit nor roll back tx.
+//
+// NewTx does not use the database. It returns an error if the Config is invalid or the Registerer refuses a metric.
+func NewTx(cfg Config, work func(ctx context.Context, tx pgx.Tx, due time.Time) error) (*Job, error) {
+	return newJob(&Job{config: cfg, inside: work})
+}
+
+// New is [NewTx] for work outside the database, such as a call to another service. work runs at least once: it can run
+// again with the same due after it has succeeded. So use due as an idempotency key.
+func New(cfg Config, work func(ctx context.Context, due time.Time) error) (*Job, error) {
+	return newJob(&Job{config: cfg, outside: work})
+}
+
+func newJob(j *Job) (_ *Job, err error) {
+	c := &j.config
+	c.Spec, c.Location = strings.Join(strings.Fields(c.Spec), " "), cmp.Or(c.Location, time.UTC)
+	if j.calendar, err = parse(c.Spec, c.Location); err != nil {
+		err = fmt.Errorf("Config.Spec %q: %w", c.Spec, err)
+	}
+	if err = errors.Join(err, j.validate()); err == nil {
+		j.runner.Metrics, err = pass.Register(c.Registerer, c.Name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("schedule: new job %q: %w", c.Name, err)
+	}
+	due := j.calendar.next(time.Now())
+	j.due.Store(&due) // so that a job whose Run is never called is overdue too
+	j.runner.Logger, j.runner.Timeout = cmp.Or(c.Logger, slog.Default()), c.Timeout
+	j.runner.Every = j.calendar.next(due).Sub(due)
+	j.runner.AddPasses(0, c.Timeout, func() (time.Time, bool) { return *j.due.Load(), c.Leader.IsLeader() })
+	j.runner.Missed(0)
+	return j, nil
+}
+
+func (j *Job) validate() (err error) {
+	const longestName = 200
+	require := func(holds bool, problem string) {
+		if !holds {
+			err = errors.Join(err, errors.New(problem))
+		}
+	}
+	c := j.config
+	require(c.Name != "" && len(c.Name) <= longestName && utf8.ValidString(c.Name) && !strings.Contains(c.Name, "\x00"),
+		"Config.Name must be 1 to 200 bytes of UTF-8 text")
+	require(c.Pool != nil, "Config.Pool is nil")
+	require(c.Leader != nil, "Config.Leader is nil")
+	require(c.Timeout >= 0, "Config.Timeout is negative")
+	require(j.inside != nil || j.outside != nil, "the function is nil")
+	return err
+}

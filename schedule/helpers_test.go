@@ -1,0 +1,149 @@
+package schedule_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/schedule"
+)
+
+const maxWait = 30 * time.Second
+
+func TestMain(m *testing.M) { pgtest.Main(m) }
+
+// database has a table in which jobs record their runs.
+func database(t *testing.T) *pgtest.DB {
+	t.Helper()
+	db := pgtest.Database(t)
+	execute(t, db, "CREATE TABLE runs (due timestamptz, at timestamptz DEFAULT clock_timestamp())")
+	return db
+}
+
+func execute(t *testing.T, db *pgtest.DB, sql string) {
+	t.Helper()
+	if err := db.Server.Exec(t.Context(), db.Name, sql); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// await waits until the query returns true.
+func await(t *testing.T, db *pgtest.DB, query string) {
+	t.Helper()
+	conn := db.Connect(t)
+	defer conn.Close(t.Context())
+	pgtest.Eventually(t, maxWait, query, func() (holds bool, state string) {
+		err := conn.QueryRow(t.Context(), query).Scan(&holds)
+		_ = conn.QueryRow(t.Context(), `SELECT concat((SELECT count(*) FROM runs), ' runs; ', json_agg(s))
+			FROM plexsphere_schedule AS s`).Scan(&state)
+		return holds, fmt.Sprint(state, " ", err)
+	})
+}
+
+// awaitAccount waits until each due time has either one run, which was not early, or is counted as missed.
+func awaitAccount(t *testing.T, db *pgtest.DB, period string) {
+	t.Helper()
+	await(t, db, `SELECT count(*) = count(DISTINCT due) AND bool_and(at >= due)
+		AND min(due) + (count(*) + min(missed)) * interval '`+period+`' = min(next_due) FROM runs, plexsphere_schedule`)
+}
+
+func record(ctx context.Context, tx pgx.Tx, due time.Time) error {
+	_, err := tx.Exec(ctx, "INSERT INTO runs VALUES ($1)", due)
+	return err
+}
+
+// replica is a real elector with the configuration of one job.
+type replica struct {
+	schedule.Config
+	elector  *leader.Elector
+	logs     *logtest.Lines
+	registry *prometheus.Registry
+	signal   func() // begins a drain
+	stop     func() // drains, and waits for the end
+}
+
+func newReplica(t *testing.T, pool *pgxpool.Pool, election, spec string) *replica {
+	t.Helper()
+	r := &replica{logs: &logtest.Lines{}, registry: prometheus.NewRegistry()}
+	var err error
+	if r.elector, err = leader.New(leader.Config{Pool: pool, Election: election, Logger: slog.New(r.logs)}); err != nil {
+		t.Fatal(err)
+	}
+	r.Config = schedule.Config{
+		Name: "invoices", Spec: spec, Pool: pool, Leader: r.elector, Logger: slog.New(r.logs), Registerer: r.registry,
+	}
+	return r
+}
+
+// run starts the elector and a job. work is a function for NewTx or for New.
+func (r *replica) run(t *testing.T, work any) *replica {
+	t.Helper()
+	var job *schedule.Job
+	var err error
+	switch work := work.(type) {
+	case func(context.Context, pgx.Tx, time.Time) error:
+		job, err = schedule.NewTx(r.Config, work)
+	case func(context.Context, time.Time) error:
+		job, err = schedule.New(r.Config, work)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	signal, cancel := context.WithCancel(t.Context())
+	ctx := r.elector.WithDrain(signal, maxWait)
+	var running sync.WaitGroup
+	r.signal, r.stop = cancel, func() { cancel(); running.Wait() }
+	for _, run := range []func(context.Context) error{r.elector.Run, job.Run} {
+		running.Go(func() {
+			if err := run(ctx); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	t.Cleanup(r.stop)
+	return r
+}
+
+func (r *replica) awaitLog(t *testing.T, text string) {
+	t.Helper()
+	pgtest.Eventually(t, maxWait, "a log line with "+text, func() (bool, string) {
+		return len(r.logs.With(text)) > 0, strings.Join(r.logs.With(""), "\n")
+	})
+}
+
+// metric returns the value of the series whose last label has that value, or -1.
+func (r *replica) metric(name, label string) float64 {
+	families, _ := r.registry.Gather()
+	for _, family := range families {
+		i := slices.IndexFunc(family.GetMetric(), func(m *dto.Metric) bool {
+			return m.GetLabel()[len(m.GetLabel())-1].GetValue() == label
+		})
+		if family.GetName() == "plexsphere_background_loop_"+name && i >= 0 {
+			return family.GetMetric()[i].GetGauge().GetValue() + family.GetMetric()[i].GetCounter().GetValue()
+		}
+	}
+	return -1
+}
+
+// awaitIdle waits until the replica has read that the job is next due in the future.
+func (r *replica) awaitIdle(t *testing.T, db *pgtest.DB) {
+	t.Helper()
+	r.awaitLog(t, "lock acquired")
+	await(t, db, "SELECT next_due > now() AND spec = '"+r.Spec+"' FROM plexsphere_schedule")
+}
+
+// farDaily returns the spec of a daily job that is next due in about 12 hours.
+func farDaily() string { return fmt.Sprintf("0 %d * * *", (time.Now().UTC().Hour()+12)%24) }

@@ -1,0 +1,244 @@
+package schedule_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/leader/leadertest"
+	"github.com/plexsphere/leader-exporter/schedule"
+)
+
+// S1: No replica lives as long as one period, and some hand over right after a run. Each due time runs once.
+func TestDeploymentsNeitherSkipNorRepeatARun(t *testing.T) {
+	t.Parallel()
+	const day = 120 * time.Millisecond
+	db := database(t)
+	pool := db.Pool(t)
+	var runs atomic.Int64
+	pgtest.Eventually(t, 2*maxWait, "30 runs", func() (bool, string) {
+		r := newReplica(t, pool, "", "@every "+day.String()).run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
+			runs.Add(1)
+			return record(ctx, tx, due)
+		})
+		r.awaitLog(t, "lock acquired")
+		time.Sleep(day / 2)
+		r.stop()
+		return runs.Load() >= 30, fmt.Sprint(runs.Load())
+	})
+	awaitAccount(t, db, day.String())
+}
+
+// S3, S7, S8: A row in the stored format opens. After three days of downtime, one run makes up for them. The next
+// leader repeats nothing, knows the last success, and obeys the documented statement.
+func TestOneRunMakesUpForDowntime(t *testing.T) {
+	t.Parallel()
+	db, spec := database(t), farDaily()
+	stored, errStored := os.ReadFile("testdata/table-1.sql")
+	manual, err := os.ReadFile("../docs/schedule.md")
+	if err := errors.Join(errStored, err); err != nil {
+		t.Fatal(err)
+	}
+	execute(t, db, string(stored)+`UPDATE plexsphere_schedule SET spec = '`+spec+`',
+		next_due = date_bin('24h', now(), '2020-01-01 `+strings.Fields(spec)[1]+`:00Z') - interval '48h'`)
+	first := newReplica(t, db.Pool(t), "", spec).run(t, record)
+	first.awaitLog(t, "missed=2")
+	first.stop()
+	missed, due := first.metric("missed_total", "invoices"), first.metric("due_timestamp_seconds", "invoices")
+	if missed != 2 || due != -1 {
+		t.Errorf("missed %v, want 2; due %v, want none without a term", missed, due)
+	}
+	second := newReplica(t, db.Pool(t), "", spec).run(t, record)
+	pgtest.Eventually(t, maxWait, "the last success", func() (bool, string) {
+		return second.metric("last_success_timestamp_seconds", "invoices") > float64(time.Now().Unix()-600), ""
+	})
+	second.stop()
+	awaitAccount(t, db, "24h")
+	execute(t, db, string(regexp.MustCompile(`UPDATE plexsphere_schedule [^;]*`).Find(manual)))
+	newReplica(t, db.Pool(t), "", spec).run(t, record)
+	await(t, db, "SELECT count(*) = 2 AND min(next_due) = min(due) + interval '72h' FROM runs, plexsphere_schedule")
+}
+
+// S5: An error, a panic and a timeout roll back. The same due time is tried again, and stays in the metric meanwhile.
+func TestFailedRunIsRetried(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	r := newReplica(t, db.Pool(t), "", "@every 50ms")
+	r.Timeout = 2 * time.Second
+	var dues []time.Time
+	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
+		err := record(ctx, tx, due)
+		if got := r.metric("due_timestamp_seconds", "invoices"); got != float64(due.UnixMicro())/1e6 {
+			t.Errorf("the metric is %v, want %v", got, due)
+		}
+		switch dues = append(dues, due); len(dues) {
+		case 1:
+			return errors.New("no paper")
+		case 2:
+			panic("no ink")
+		case 3:
+			<-ctx.Done()
+		case 4:
+			runtime.Goexit()
+		}
+		return err
+	})
+	await(t, db, "SELECT count(*) > 1 FROM runs")
+	r.stop()
+	for _, text := range []string{"no paper", "no ink", "Config.Timeout of 2s"} {
+		r.awaitLog(t, text)
+	}
+	if !dues[0].Equal(dues[4]) || r.metric("ticks_total", "panic") != 2 || r.metric("ticks_total", "error") < 2 {
+		t.Errorf("due times %v; log %q", dues, r.logs.With(""))
+	}
+	awaitAccount(t, db, "50ms")
+}
+
+// S2: Work outside the database runs again with the same key if its record is lost with the process. A process that
+// knows of the success repeats only the record.
+func TestWorkOutsideRunsAtLeastOnce(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, schedule.TableSQL+"; ALTER TABLE plexsphere_schedule ADD CONSTRAINT broken CHECK (last_due IS NULL)")
+	var dues []time.Time
+	call := func(_ context.Context, due time.Time) error { dues = append(dues, due); return nil }
+	first := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
+	pgtest.Eventually(t, maxWait, "three failures", func() (bool, string) { return len(first.logs.With("broken")) > 2, "" })
+	first.stop()
+	execute(t, db, "ALTER TABLE plexsphere_schedule DROP CONSTRAINT broken")
+	second := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
+	pgtest.Eventually(t, maxWait, "two runs", func() (bool, string) { return second.metric("ticks_total", "ok") > 1, "" })
+	second.stop()
+	if !dues[0].Equal(dues[1]) || !dues[2].After(dues[1]) {
+		t.Errorf("due times %v, want the first one twice", dues)
+	}
+}
+
+// S1: Even two replicas that both believe that they lead commit each due time once.
+func TestRowAloneKeepsTwoLeadersApart(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeExec, pgx.QueryExecModeSimpleProtocol} {
+		fake := &leadertest.Elector{}
+		fake.Lead()
+		r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.DefaultQueryExecMode = mode }), "", "@every 20ms")
+		r.Leader, r.Name = fake, `it's "$1"; --`
+		r.run(t, record)
+		pgtest.Eventually(t, maxWait, "ten runs", func() (bool, string) {
+			return r.metric("ticks_total", "ok") >= 10, fmt.Sprint(r.logs.With(""))
+		})
+	}
+	awaitAccount(t, db, "20ms")
+}
+
+// S6: A new spec takes effect when its replica leads.
+func TestChangedSpecTakesEffect(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	for _, spec := range []string{farDaily(), "@every 20ms", "@yearly"} {
+		r := newReplica(t, db.Pool(t), "", spec).run(t, record)
+		if spec == "@every 20ms" {
+			await(t, db, "SELECT count(*) > 2 FROM runs")
+		} else {
+			r.awaitIdle(t, db)
+		}
+		r.stop()
+	}
+	await(t, db, `SELECT count(*) = count(DISTINCT due) AND to_char(min(next_due) AT TIME ZONE 'UTC', 'DDD SSSS') = '001 0'
+		FROM runs, plexsphere_schedule`)
+}
+
+// S7: Elections create the table at the same time, and each has its own row. Within one, a name can be used once.
+func TestElectionsDoNotShareRows(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	var r *replica
+	for _, election := range []string{"", "billing", "shop"} {
+		r = newReplica(t, db.Pool(t), election, "@every 50ms").run(t, record)
+	}
+	await(t, db, "SELECT true FROM runs GROUP BY due HAVING count(*) = 3")
+	twin, err := schedule.NewTx(r.Config, record)
+	if err != nil || !strings.Contains(fmt.Sprint(twin.Run(t.Context())), "the same name") {
+		t.Errorf("a second job with the name runs; %v", err)
+	}
+}
+
+// S7: Each missing right is named, and the job runs when it is granted, and not before.
+func TestMissingRightsAreNamed(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, "REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER "+db.Name)
+	var calls atomic.Int64
+	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms").
+		run(t, func(context.Context, time.Time) error { calls.Add(1); return nil })
+	r.awaitLog(t, "run schedule.TableSQL")
+	execute(t, db, schedule.TableSQL+"; GRANT SELECT, INSERT ON plexsphere_schedule TO "+db.Name)
+	grant := `GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule TO "` + db.Name + `"`
+	r.awaitLog(t, "the role needs "+grant)
+	if calls.Load() != 0 {
+		t.Error("the job ran although it cannot record that")
+	}
+	execute(t, db, grant)
+	await(t, db, "SELECT last_due IS NOT NULL FROM plexsphere_schedule")
+}
+
+// S5: A drain lets a run finish, and starts no other.
+func TestDrainLetsARunFinish(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	r := newReplica(t, db.Pool(t), "", "@every 10ms")
+	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
+		r.signal()
+		_, err := tx.Exec(ctx, "SELECT pg_sleep(0.1)")
+		return errors.Join(err, record(ctx, tx, due))
+	})
+	r.awaitLog(t, "lock released")
+	await(t, db, "SELECT count(*) = 1 FROM runs")
+}
+
+// S5, S8: A standby asks nothing. A leader whose database is down tries again with a growing pause, up to a minute.
+func TestBackoff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, fake := leadertest.NewServer(t), &leadertest.Elector{}
+		server.Stop()
+		r := newReplica(t, server.Client("a").Pool(t), "", "@daily")
+		r.Leader = fake
+		r.run(t, record)
+		time.Sleep(3 * time.Minute)
+		for _, step := range []struct {
+			after    time.Duration
+			attempts float64
+		}{{0, 0}, {63 * time.Second, 7}, {10 * time.Minute, 17}} {
+			time.Sleep(step.after)
+			synctest.Wait()
+			if got := r.metric("ticks_total", "error"); got != step.attempts {
+				t.Errorf("%v attempts, want %v", got, step.attempts)
+			}
+			fake.Lead()
+		}
+	})
+}
+
+func TestNewNamesWhatIsWrong(t *testing.T) {
+	for spec, cause := range map[string]string{
+		"": "empty", "0 0 3 * * *": "5 fields", "0 24 * * *": "24", "0 0 30 2 *": "never due", "@reboot": "@reboot",
+		"@every 0s": "positive", "@every 1d": "unit", "TZ=UTC": "Config.Location", "@daily": "Config.Pool is nil",
+		", * * * *": "Spec", "*/0 * * * *": "Spec", "@triggered": "never due",
+	} {
+		if _, err := schedule.New(schedule.Config{Spec: spec}, nil); !strings.Contains(fmt.Sprint(err), cause) {
+			t.Errorf("%q: %v, want %q", spec, err, cause)
+		}
+	}
+}
