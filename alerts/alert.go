@@ -82,10 +82,10 @@ func (a alert) query(p Params) string {
 		expr = withoutRecords(expr, records(p))
 	}
 	expr = strings.TrimSpace(strings.ReplaceAll(expr, "\t", "")) + "\n"
-	return a.filler(p)(metric.ReplaceAllStringFunc(expr, func(series string) string {
+	return a.filler(p)(metric.ReplaceAllStringFunc(p.withOwnLabels(expr), func(series string) string {
 		matcher := "$selector"
 		if recorded.MatchString(series) && p.ruleSet() != "" {
-			matcher = fmt.Sprintf("rule_set=%q", p.ruleSet())
+			matcher = fmt.Sprintf("%s=%q", p.ownLabel("rule_set"), p.ruleSet())
 		} else if p.Selector == "" {
 			return series
 		}
@@ -103,12 +103,18 @@ func (a alert) filler(p Params) func(string) string {
 		labels[i] = label + " {{ $labels." + label + " }}"
 	}
 	deployment := strings.Join(labels, ", ")
+	election := deployment
+	if !slices.Contains(p.GroupBy, "election") {
+		election += "{{ with $labels.election }}, election {{ . }}{{ end }}"
+	}
 	window := a.window.duration(p)
 	placeholders := strings.NewReplacer(
+		"by (deployment, election", "by ("+strings.Join(p.electionLabels(), ", "),
+		"on (deployment, election", "on ("+strings.Join(p.electionLabels(), ", "),
 		"by (deployment", "by ("+strings.Join(p.GroupBy, ", "),
 		"on (deployment", "on ("+strings.Join(p.GroupBy, ", "),
 		"$deployment", deployment,
-		"$election", deployment+"{{ with $labels.election }}, election {{ . }}{{ end }}",
+		"$election", election,
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
 		"$holder", holderSentence(a, p),
 		"$waiting", waitingSentence(p),

@@ -145,7 +145,7 @@ var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 // checkGroupBy rejects labels that differ within a deployment, and labels that alerts already have.
 func checkGroupBy(labels []string) error {
 	taken := []string{
-		"instance", "job", "target", "datname", "lock", "election", "loop", "result", "worker", "reason", "client_addr",
+		"instance", "job", "target", "datname", "lock", "loop", "result", "worker", "reason", "client_addr",
 		"application_name", "usename",
 		"severity", "alertname", "alertstate",
 	}

@@ -26,9 +26,11 @@ func records(p Params) []record {
 // rule returns the recording rule for these parameters.
 func (r record) rule(p Params) rule {
 	labels := make(map[string]string)
-	maps.Copy(labels, r.labels)
+	for name, value := range r.labels {
+		labels[p.ownLabel(name)] = value
+	}
 	if id := p.ruleSet(); id != "" {
-		labels["rule_set"] = id
+		labels[p.ownLabel("rule_set")] = id
 	}
 	return rule{Record: r.name, Expr: alert{expr: r.expr}.query(p), Labels: labels, comment: r.comment}
 }

@@ -12,7 +12,7 @@ import (
 
 // holderSentence names the session that has the lock, or says that the lock is free.
 func holderSentence(a alert, p Params) string {
-	labels := slices.Concat(p.GroupBy, []string{"election"})
+	labels := p.electionLabels()
 	if strings.Contains(a.expr, "target, datname") {
 		labels = append(labels, "target", "datname")
 	}
@@ -25,7 +25,7 @@ func holderSentence(a alert, p Params) string {
 
 // waitingSentence names the replica that waits for a transaction of an earlier leader.
 func waitingSentence(p Params) string {
-	labels := slices.Concat(p.GroupBy, []string{"election"})
+	labels := p.electionLabels()
 	return withResult(p, series(p, "plexsphere_background_leader_waiting", nil, labels)+" == 1", labels,
 		" {{ label `instance` . }} has the lock, but waits for a transaction of an earlier leader.")
 }

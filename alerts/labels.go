@@ -1,0 +1,34 @@
+package alerts
+
+import (
+	"regexp"
+	"slices"
+)
+
+// electionLabels returns the labels that identify an election.
+func (p Params) electionLabels() []string {
+	if slices.Contains(p.GroupBy, "election") {
+		return slices.Clone(p.GroupBy)
+	}
+	return slices.Concat(p.GroupBy, []string{"election"})
+}
+
+// ownLabel returns the name of a label of this project, which gives way to one of GroupBy. Prometheus renames a scraped
+// label in the same way if the target has one of that name.
+func (p Params) ownLabel(name string) string {
+	for slices.Contains(p.GroupBy, name) {
+		name = "exported_" + name
+	}
+	return name
+}
+
+// ownLabels matches them in a list of labels, in a matcher, and as an argument of label_replace.
+var ownLabels = regexp.MustCompile(`([({,] ?"?)(ago|handover|kind|witness)\b`)
+
+// withOwnLabels applies ownLabel to an expression that still has its placeholders.
+func (p Params) withOwnLabels(expr string) string {
+	return ownLabels.ReplaceAllStringFunc(expr, func(text string) string {
+		found := ownLabels.FindStringSubmatch(text)
+		return found[1] + p.ownLabel(found[2])
+	})
+}
