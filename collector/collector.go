@@ -39,8 +39,10 @@ type Collector struct {
 
 // labeledTarget is a target with the values of its labels: first Target.Labels, then Target.Name.
 type labeledTarget struct {
-	source Source
-	values []string
+	source   Source
+	values   []string
+	forLocks []string // without election, which the metrics of locks have anyway
+	election string   // from Target.Labels
 }
 
 // describedMetric is a metric with its Prometheus descriptor.
@@ -51,6 +53,8 @@ type describedMetric[S any] struct {
 
 // New returns a Collector for the targets. Their names must differ. Target.Labels must not contain labels that the
 // metrics already have. If only some targets have a label, its value is empty on the others.
+//
+// The label election is an exception. If a target has it, the names of its locks are not split at a slash.
 func New(targets []Target) *Collector {
 	var names []string
 	for _, t := range targets {
@@ -58,19 +62,23 @@ func New(targets []Target) *Collector {
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	ofTarget := slices.Concat(names, []string{"target"})
+	forLocks := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "election" })
 	c := &Collector{
-		target: describe(targetMetrics(), ofTarget),
-		lock:   describe(lockMetrics(), slices.Concat(ofTarget, []string{"datname", "lock", "election"})),
+		target: describe(targetMetrics(), slices.Concat(names, []string{"target"})),
+		lock:   describe(lockMetrics(), slices.Concat(forLocks, []string{"target", "datname", "lock", "election"})),
 	}
 	for _, t := range targets {
-		values := make([]string, len(names), len(names)+1)
-		for i, name := range names {
-			values[i] = t.Labels[name]
-		}
-		c.targets = append(c.targets, labeledTarget{t.Source, append(values, t.Name)})
+		c.targets = append(c.targets, labeledTarget{t.Source, t.values(names), t.values(forLocks), t.Labels["election"]})
 	}
 	return c
+}
+
+// values returns the values of these labels, and the name of the target.
+func (t Target) values(labels []string) (values []string) {
+	for _, label := range labels {
+		values = append(values, t.Labels[label])
+	}
+	return append(values, t.Name)
 }
 
 func describe[S any](metrics []metric[S], labels []string) (all []describedMetric[S]) {
@@ -97,10 +105,10 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 		collect(ch, c.target, t.values, snapshot, snapshot.Err == nil, false)
 		for _, lock := range snapshot.Locks {
 			name, election, _ := strings.Cut(lock.Lock, "/")
-			if election == "" {
-				name = lock.Lock
+			if election == "" || t.election != "" {
+				name, election = lock.Lock, t.election
 			}
-			labels := slices.Concat(t.values, []string{lock.Datname, name, election})
+			labels := slices.Concat(t.forLocks, []string{lock.Datname, name, election})
 			collect(ch, c.lock, labels, lock, lock.Known, lock.Holder() != nil)
 		}
 	}
