@@ -305,7 +305,7 @@ golden: ## Update the golden files; review the diff like code
 		./pkg/plugin -update
 	$(GO) -C release test -count=1 -run '^TestPlainManifestsAreThoseOfTheChart$$' ./chart -update
 
-# The benchmarks take twenty minutes. Run nothing else on the machine. See docs/performance.md.
+# The benchmarks take about a quarter of an hour. Run nothing else on the machine. See docs/performance.md.
 BENCH = bench
 BENCH_NEEDS = prometheus-sql-exporter prometheus-postgres-exporter
 # For example: make bench BENCH_FLAGS='-update ../docs/performance.md'

@@ -30,7 +30,6 @@ nav:
       - high-availability.md
       - comparison.md
       - performance.md
-      - performance-details.md
   - Run it:
       - maintenance.md
       - troubleshooting.md

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,42 +20,61 @@ import (
 type bench struct {
 	plan     plan
 	progress io.Writer
+	output   io.Writer
+	page     string // the file in which to replace the tables, if any
 	folder   string // for temporary files
 	exporter string // path of the leader-exporter binary
 	root     string // root of the main module
 	released string // root of a copy of the earlier release, which also has its leader-exporter
 	template *pgserver.Template
-	rows     []row
+	rows     []row // of the current part
 }
 
-// run runs the parts and returns a description of the machine. The results are in b.rows.
-func (b *bench) run(ctx context.Context, wanted []part) (about string, err error) {
+// run runs the parts and reports each one as soon as it ends.
+func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 	if b.folder, err = os.MkdirTemp("", "bench"); err != nil {
-		return "", err
+		return err
 	}
 	defer func() { _ = os.RemoveAll(b.folder) }()
 	if b.root, err = repository(ctx); err != nil {
-		return "", err
+		return err
 	}
 	if err := b.buildExporters(ctx); err != nil {
-		return "", err
+		return err
 	}
 	if b.template, err = pgserver.NewTemplate(ctx); err != nil {
-		return "", err
+		return err
 	}
 	defer func() { _ = b.template.Remove() }()
-	if about, err = b.machine(ctx); err != nil {
-		return "", err
+	stamp, about, err := b.machine(ctx)
+	if err != nil {
+		return err
+	}
+	if err := b.report("machine", about); err != nil {
+		return err
 	}
 	for _, p := range wanted {
 		begin := time.Now()
 		b.logf("measuring %s", p.name)
 		if err := p.measure(ctx, b); err != nil {
-			return "", fmt.Errorf("%s: %w", p.name, err)
+			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		b.logf("measured %s in %v", p.name, time.Since(begin).Round(time.Second))
+		if err := b.report(p.name, table(b.rows)+"\n"+stamp); err != nil {
+			return err
+		}
+		b.rows = nil
 	}
-	return about, nil
+	return nil
+}
+
+// report prints a section, and replaces it on the page.
+func (b *bench) report(name, text string) error {
+	fmt.Fprintln(b.output, text)
+	if b.page == "" {
+		return nil
+	}
+	return replaceSection(b.page, name, text)
 }
 
 // buildExporters builds the exporter of the checkout, and that of the earlier release.
@@ -96,7 +116,6 @@ func (b *bench) add(r row) error {
 		return fmt.Errorf("%s, compared with %q: no samples", r.what, r.alternative)
 	}
 	b.rows = append(b.rows, r)
-	b.logf("  %s", r.line())
 	return nil
 }
 
@@ -129,6 +148,12 @@ func pause(ctx context.Context, d time.Duration) error {
 	case <-timer.C:
 		return nil
 	}
+}
+
+// moment returns a random time in part n of an interval with count equal parts. So even a few samples cover the whole
+// interval, and none is in step with it.
+func moment(interval time.Duration, n, count int) time.Duration {
+	return (time.Duration(n)*interval + rand.N(interval)) / time.Duration(count)
 }
 
 // patience is how long eventually waits. With a million locks, the exporter finds a leader after more than a minute.

@@ -3,9 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,98 +14,35 @@ type samplesByName map[string]samples
 
 func (s samplesByName) add(name string, value float64) { s[name] = append(s[name], value) }
 
-// measureExporters compares the three exporters on servers with different numbers of locks.
+// measureExporters measures scrapes and the delay of other sessions on servers with many locks.
 func measureExporters(ctx context.Context, b *bench) error {
-	for _, locks := range b.plan.locks {
-		if err := b.compareExporters(ctx, locks); err != nil {
-			return fmt.Errorf("%d locks: %w", locks, err)
-		}
-	}
-	return nil
-}
-
-// comparison measures the three exporters, each on its own testbed.
-type comparison struct {
-	b        *bench
-	locks    int
-	testbeds []*testbed
-	empty    *testbed // runs no exporter
-}
-
-// all returns all started testbeds.
-func (c *comparison) all() (started []*testbed) {
-	for _, bed := range append(slices.Clone(c.testbeds), c.empty) {
-		if bed != nil {
-			started = append(started, bed)
-		}
-	}
-	return started
-}
-
-func (b *bench) compareExporters(ctx context.Context, locks int) error {
-	c := &comparison{b: b, locks: locks}
+	beds := make(map[string]*testbed)
 	defer func() {
-		for _, bed := range c.all() {
+		for _, bed := range beds {
 			bed.close(context.WithoutCancel(ctx))
 		}
 	}()
-	var err error
-	if c.empty, err = b.newTestbed(ctx, "", locks, 0); err != nil {
-		return err
-	}
-	for _, name := range []string{ours, sqlExporter, postgresExporter} {
-		bed, err := b.newTestbed(ctx, name, locks, 0)
+	for _, name := range []string{"", ours, postgresExporter} {
+		bed, err := b.newTestbed(ctx, name, b.plan.locks, 0)
 		if err != nil {
 			return err
 		}
-		c.testbeds = append(c.testbeds, bed)
+		beds[name] = bed
 	}
-	for _, measure := range []func(context.Context) error{c.oneClient, c.tenClients, c.lockLatency} {
-		if err := measure(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// add adds a row for each alternative.
-func (c *comparison) add(what string, got samplesByName) error {
-	what = fmt.Sprintf("%s, %d locks", what, c.locks)
-	return cmp.Or(
-		c.b.add(row{what: what, unit: "ms", ours: got[ours], alternative: sqlExporter, theirs: got[sqlExporter]}),
-		c.b.add(row{what: what, unit: "ms", ours: got[ours], alternative: postgresExporter, theirs: got[postgresExporter]}),
-	)
-}
-
-func (c *comparison) oneClient(ctx context.Context) error { return c.latencies(ctx, 1) }
-
-func (c *comparison) tenClients(ctx context.Context) error { return c.latencies(ctx, 10) }
-
-// latencies measures scrapes that follow one another without a pause. The exporters take turns, so that other load on
-// the machine affects all of them.
-func (c *comparison) latencies(ctx context.Context, clients int) error {
-	median, tail, cpu := samplesByName{}, samplesByName{}, samplesByName{}
-	for range c.b.plan.rounds {
-		for _, bed := range c.testbeds {
-			var took []time.Duration
-			used, err := bed.cpuDuring(func() (err error) {
-				took, err = c.b.scrapes(ctx, bed.url, clients)
+	median := samplesByName{}
+	for range b.plan.rounds {
+		for _, name := range []string{ours, postgresExporter} { // in turns, so that other load affects both
+			took, err := b.scrapes(ctx, beds[name].url)
+			if err != nil {
 				return err
-			})
-			if err != nil || len(took) == 0 {
-				return cmp.Or(err, errors.New("no scrape completed in time"))
 			}
-			median.add(bed.name, quantile(took, 0.5))
-			tail.add(bed.name, quantile(took, 0.99))
-			cpu.add(bed.name, milliseconds(used.total())/float64(len(took)+clients))
+			median.add(name, quantile(took, 0.5))
 		}
 	}
-	what := fmt.Sprintf("scrape, %d client(s)", clients)
-	return cmp.Or(
-		c.add(what+", p50", median),
-		c.add(what+", p99", tail),
-		c.add(what+", CPU time per scrape", cpu),
-	)
+	return cmp.Or(b.add(row{
+		what: fmt.Sprintf("A scrape, %d locks", b.plan.locks), unit: "ms",
+		ours: median[ours], alternative: postgresExporter, theirs: median[postgresExporter],
+	}), b.lockLatency(ctx, beds[ours], beds[""]))
 }
 
 // cpuTime is the CPU time of an exporter and of its server.

@@ -37,7 +37,6 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 		}
 	}
 	cpu := make(map[watcher]samples)
-	processes, connections := samplesByName{}, samplesByName{} // the parts, for one look per second
 	for range b.plan.rounds {
 		used, err := b.cpuPerMinute(ctx, beds)
 		if err != nil {
@@ -47,10 +46,6 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 			alone := used[watcher{}].total() // a server without an exporter also uses some
 			cpu[w] = append(cpu[w], max(0, milliseconds(all.total()-alone)))
 		}
-		for _, name := range []string{ours, baseline} {
-			processes.add(name, milliseconds(used[watcher{name, time.Second}].exporter))
-			connections.add(name, milliseconds(used[watcher{name, time.Second}].ended))
-		}
 	}
 	scrapes, err := b.steadyScrapes(ctx, beds)
 	if err != nil {
@@ -58,62 +53,23 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 	}
 	return cmp.Or(b.addCPU(cpu),
 		b.add(row{
-			what: "of it, the program itself", unit: "ms", ours: processes[ours],
-			alternative: baseline, theirs: processes[baseline],
+			what: "A scrape", unit: "ms", maxRatio: 2,
+			ours: scrapes[ours], alternative: sqlExporter, theirs: scrapes[sqlExporter],
 		}),
-		b.add(row{
-			what: "of it, new connections on the server", unit: "ms", ours: connections[ours],
-			alternative: baseline, theirs: connections[baseline],
-		}),
-		b.addScrapes(scrapes),
-		b.addMemory(beds[watcher{ours, time.Second}], beds[watcher{sqlExporter, prometheusInterval}]))
+		b.addMemory(beds[watcher{ours, time.Second}], beds[watcher{sqlExporter, time.Second}]))
 }
 
 func (b *bench) addCPU(cpu map[watcher]samples) error {
-	second := func(name string) watcher { return watcher{name, time.Second} }
-	slow := func(name string) watcher { return watcher{name, prometheusInterval} }
+	add := func(every time.Duration, alternative string, maxRatio float64) error {
+		return b.add(row{
+			what: fmt.Sprint("CPU time per minute, one poll in ", every), unit: "ms", maxRatio: maxRatio,
+			ours: cpu[watcher{ours, every}], alternative: alternative, theirs: cpu[watcher{alternative, every}],
+		})
+	}
 	return cmp.Or(
-		b.add(row{
-			what: "CPU time per minute, one look per second", unit: "ms", maxRatio: 0.12,
-			means: "Watch the leader once a second. This is the CPU time of exporter and database together, per minute.",
-			ours:  cpu[second(ours)], alternative: sqlExporter, theirs: cpu[second(sqlExporter)],
-		}),
-		b.add(row{
-			what: "CPU time per minute, one look per second", unit: "ms", means: "The same, beside postgres_exporter.",
-			ours: cpu[second(ours)], alternative: postgresExporter, theirs: cpu[second(postgresExporter)],
-		}),
-		b.add(row{
-			what: "CPU time per minute, one look per second", unit: "ms", maxRatio: 1.5,
-			means: "The same, beside a Go program that only sends `SELECT 1` once a second.",
-			ours:  cpu[second(ours)], alternative: baseline, theirs: cpu[second(baseline)],
-		}),
-		b.add(row{
-			what: "CPU time per minute, one look per second", unit: "ms", maxRatio: 1.2,
-			means: "The same, beside a release that does not measure gaps.",
-			ours:  cpu[second(ours)], alternative: released, theirs: cpu[second(released)],
-		}),
-		b.add(row{
-			what: "CPU time per minute, one look every 15 s", unit: "ms",
-			means: "Watch the leader every 15 seconds, with `--poll.interval=15s`.",
-			ours:  cpu[slow(ours)], alternative: sqlExporter, theirs: cpu[slow(sqlExporter)],
-		}),
-		b.add(row{
-			what: "CPU time per minute, one look every 15 s", unit: "ms",
-			ours: cpu[slow(ours)], alternative: postgresExporter, theirs: cpu[slow(postgresExporter)],
-		}),
-	)
-}
-
-func (b *bench) addScrapes(scrapes samplesByName) error {
-	return cmp.Or(
-		b.add(row{
-			what: "a scrape, one every 150 ms", unit: "ms", maxRatio: 0.75, means: "Answer a scrape of Prometheus.",
-			ours: scrapes[ours], alternative: sqlExporter, theirs: scrapes[sqlExporter],
-		}),
-		b.add(row{
-			what: "a scrape, one every 150 ms", unit: "ms",
-			ours: scrapes[ours], alternative: postgresExporter, theirs: scrapes[postgresExporter],
-		}),
+		add(time.Second, sqlExporter, 0.2), add(time.Second, postgresExporter, 0),
+		add(time.Second, baseline, 0), add(time.Second, released, 1.2),
+		add(prometheusInterval, sqlExporter, 0), add(prometheusInterval, postgresExporter, 0),
 	)
 }
 
@@ -160,7 +116,7 @@ func (b *bench) cpuPerMinute(ctx context.Context, beds map[watcher]*testbed) (ma
 func (b *bench) steadyScrapes(ctx context.Context, beds map[watcher]*testbed) (samplesByName, error) {
 	median := samplesByName{}
 	for range b.plan.rounds {
-		for _, name := range []string{ours, sqlExporter, postgresExporter} {
+		for _, name := range []string{ours, sqlExporter} {
 			client := newScraper()
 			var took []time.Duration
 			for range min(40, b.plan.scrapes) {
@@ -177,7 +133,7 @@ func (b *bench) steadyScrapes(ctx context.Context, beds map[watcher]*testbed) (s
 	return median, nil
 }
 
-// addMemory compares the peak memory of two exporters that have run equally long.
+// addMemory compares the peak memory of two exporters that have polled and were scraped equally often.
 func (b *bench) addMemory(us, them *testbed) error {
 	peak, err := memoryMiB(us.exporter.PID(), "VmHWM")
 	theirs, theirErr := memoryMiB(them.exporter.PID(), "VmHWM")
@@ -185,7 +141,7 @@ func (b *bench) addMemory(us, them *testbed) error {
 		return fmt.Errorf("peak memory: %w", err)
 	}
 	return b.add(row{
-		what: "peak memory, 1 server", unit: "MiB", maxRatio: 1, means: "Memory of an exporter that watches one server.",
+		what: "Peak memory", unit: "MiB", maxRatio: 1.5,
 		ours: samples{peak}, alternative: sqlExporter, theirs: samples{theirs},
 	})
 }

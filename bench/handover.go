@@ -66,10 +66,10 @@ func measureHandover(ctx context.Context, b *bench) error {
 	}
 	number := int32(0)
 	for _, fault := range []string{cleanStop, crash, partition} {
-		for n := range b.plan.rounds {
+		for n := range b.plan.losses {
 			number++
 			key := number
-			wait := checkInterval * time.Duration(n) / time.Duration(b.plan.rounds) // vary the time since the last check
+			wait := moment(checkInterval, n, b.plan.losses)
 			start(ourTimes, fault, wait, func() (pair, error) { return newElectors(ctx, server, key) })
 			start(theirTimes, fault, wait, func() (pair, error) { return newLeases(ctx) })
 		}
@@ -79,7 +79,7 @@ func measureHandover(ctx context.Context, b *bench) error {
 	}
 	for _, fault := range []string{cleanStop, crash, partition} {
 		err := b.add(row{
-			what: fault + ": time until the next leader", unit: "check intervals", ours: ourTimes.succeeded[fault],
+			what: "Until the next leader, after a " + fault, unit: "check intervals", ours: ourTimes.succeeded[fault],
 			alternative: "client-go", theirs: theirTimes.succeeded[fault],
 		})
 		if err != nil {
@@ -87,7 +87,7 @@ func measureHandover(ctx context.Context, b *bench) error {
 		}
 	}
 	return b.add(row{
-		what: partition + ": time until the old leader stops leading", unit: "check intervals",
+		what: "Until the old leader stops leading, after a " + partition, unit: "check intervals",
 		ours: ourTimes.demoted[partition], alternative: "client-go", theirs: theirTimes.demoted[partition],
 	})
 }

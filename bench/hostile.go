@@ -34,7 +34,7 @@ func measureHostile(ctx context.Context, b *bench) error {
 		return err
 	}
 	return b.add(row{
-		what: "slowest of 100 scrapes during 200 hostile connections", unit: "ms", ours: samples{disturbed},
+		what: "Slowest of 100 scrapes during 200 hostile connections", unit: "ms", ours: samples{disturbed},
 		// Prometheus's default timeout
 		alternative: "no hostile connections", theirs: samples{undisturbed}, maxValue: milliseconds(10 * time.Second),
 	})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
@@ -12,76 +11,80 @@ import (
 // measureLoss measures how soon the exporter notices that the leader has given up its lock, while another session holds
 // many locks.
 func measureLoss(ctx context.Context, b *bench) error {
-	for _, locks := range b.plan.locksAtLoss {
-		took, share, err := b.losses(ctx, locks)
-		if err != nil {
+	for _, locks := range []int{0, b.plan.manyLocks} {
+		if err := b.losses(ctx, locks); err != nil {
 			return fmt.Errorf("%d locks: %w", locks, err)
-		}
-		lost := row{what: fmt.Sprintf("until a lost leader is noticed, %d locks", locks), unit: "s", ours: took, maxValue: 2}
-		reading := row{
-			what: fmt.Sprintf("share of the server's time for polls, %d locks", locks), unit: "%", ours: samples{share},
-			maxValue: 2,
-		}
-		if locks == slices.Max(b.plan.locksAtLoss) {
-			lost.means = fmt.Sprintf("Notice that the leader is gone, on a server with %d locks.", locks)
-			reading.means = "Share of that server's time that the exporter takes for it."
-		}
-		if err := cmp.Or(b.add(lost), b.add(reading)); err != nil {
-			return err
 		}
 	}
 	return nil
 }
 
-// losses lets the leader give up the lock several times. It returns how long the exporter took to notice in seconds,
-// and the percentage of time that its polls take afterwards, from one reading of pg_locks to the next.
-func (b *bench) losses(ctx context.Context, locks int) (took samples, share float64, err error) {
-	bed, err := b.newTestbed(ctx, ours, locks, 0)
+// losses lets the leader give up the lock several times, each at a random moment between two polls.
+func (b *bench) losses(ctx context.Context, locks int) error {
+	bed, err := b.newTestbed(ctx, ours, locks, b.plan.lossPoll)
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
 	defer bed.close(context.WithoutCancel(ctx))
 	client := newScraper()
-	page := func() (text string) {
-		_, text, err = client.scrape(ctx, bed.url)
-		return text
+	awaitLeader := func(want bool) error {
+		return eventually(ctx, fmt.Sprint("the exporter shows a leader: ", want), func() bool {
+			_, page, err := client.scrape(ctx, bed.url)
+			return err == nil && strings.Contains(page, leaderSample(ours)) == want
+		})
 	}
-	for range b.plan.rounds {
-		if _, err := bed.leader.Exec(ctx, "SELECT pg_advisory_unlock_all()"); err != nil {
-			return nil, 0, err
+	count := b.plan.losses
+	if locks > 0 {
+		count = b.plan.rounds // it takes a minute to find the next leader
+	}
+	var took samples
+	for n := range count {
+		if err := cmp.Or(awaitLeader(true), pause(ctx, bed.every+moment(bed.every, n, count))); err != nil {
+			return err
 		}
 		begin := time.Now()
-		if err := eventually(ctx, "the exporter loses the leader", func() bool {
-			return !strings.Contains(page(), leaderSample(ours))
-		}); err != nil {
-			return nil, 0, err
+		if _, err := bed.leader.Exec(ctx, "SELECT pg_advisory_unlock_all()"); err != nil {
+			return err
+		}
+		if err := awaitLeader(false); err != nil {
+			return err
 		}
 		took = append(took, time.Since(begin).Seconds())
 		if err := bed.lead(ctx); err != nil {
-			return nil, 0, err
+			return err
 		}
-		if err := eventually(ctx, "the exporter finds the next leader", func() bool {
-			return strings.Contains(page(), leaderSample(ours))
+	}
+	err = b.add(row{
+		what: fmt.Sprintf("Until a lost leader is noticed, %d locks", locks), unit: "s", ours: took, maxValue: 2,
+	})
+	if err != nil || locks == 0 {
+		return err
+	}
+	if err := awaitLeader(true); err != nil {
+		return err
+	}
+	return b.addShare(ctx, bed, locks)
+}
+
+// addShare measures the percentage of time that polls take, from one reading of pg_locks to the next. Such a period
+// contains only complete ones. It skips the period after the change of leader.
+func (b *bench) addShare(ctx context.Context, bed *testbed, locks int) error {
+	client := newScraper()
+	var earlier, now polls
+	for range 3 {
+		earlier = now
+		if err := eventually(ctx, "the exporter reads pg_locks", func() bool {
+			_, page, err := client.scrape(ctx, bed.url)
+			if err == nil {
+				now, err = pollsOn(page)
+			}
+			return err == nil && now.end > earlier.end
 		}); err != nil {
-			return nil, 0, err
+			return err
 		}
 	}
-	// A period from one reading to the next contains only complete ones.
-	nextReading := func(last polls) (now polls, err error) {
-		err = eventually(ctx, "the exporter reads pg_locks", func() bool {
-			now, err = pollsOn(page())
-			return err == nil && now.end > last.end
-		})
-		return now, err
-	}
-	last, err := pollsOn(page())
-	if err != nil {
-		return nil, 0, err
-	}
-	first, err := nextReading(last)
-	if err != nil {
-		return nil, 0, err
-	}
-	second, err := nextReading(first)
-	return took, second.shareSince(first), err
+	return b.add(row{
+		what: fmt.Sprintf("Share of the server's time for polls, %d locks", locks), unit: "%",
+		ours: samples{now.shareSince(earlier)}, maxValue: 2,
+	})
 }

@@ -1,5 +1,5 @@
-// Command bench compares leader-exporter and the package leader with their alternatives. It prints a short Markdown
-// table with the results and their ratios.
+// Command bench compares leader-exporter and the package leader with their alternatives. It prints Markdown
+// tables with the results and their ratios.
 //
 // It is a separate module, so that client-go does not affect the dependency versions of the main module (ADR 24).
 package main
@@ -27,27 +27,27 @@ func main() {
 
 // plan defines how much a run measures.
 type plan struct {
-	rounds   int           // samples per measurement
-	scrapes  int           // maximum number of scrapes per round
-	scraping time.Duration // maximum duration of the scrapes of a round
-	minute   time.Duration // how long to measure CPU time; a multiple of the scrape interval of 15 s
-	latency  time.Duration // how long to measure lock latency per round
-	locks    []int         // numbers of additional advisory locks
-	// locksAtLoss are the same for the time until the exporter notices that the leader is gone.
-	locksAtLoss []int
-	targets     []int         // numbers of targets of one exporter
-	standbys    []int         // numbers of standbys
-	window      time.Duration // how long to measure the CPU time of targets and standbys
-	benchTime   string        // -benchtime of the Go benchmarks
-	release     string        // the commit to compare with
+	rounds    int           // samples per measurement
+	scrapes   int           // maximum number of scrapes per round
+	scraping  time.Duration // maximum duration of the scrapes of a round
+	minute    time.Duration // how long to measure CPU time; a multiple of the scrape interval of 15 s
+	latency   time.Duration // how long to measure lock latency per round; includes a reading of pg_locks
+	locks     int           // additional advisory locks on a busy server
+	manyLocks int           // the same, for the time until the exporter notices that the leader is gone
+	losses    int           // samples of a loss of the leader, where they take little time
+	targets   int           // of one exporter
+	standbys  int
+	window    time.Duration // how long to measure the CPU time of targets and standbys
+	lossPoll  time.Duration // poll interval while the leader is lost
+	benchTime string        // -benchtime of the Go benchmarks
+	release   string        // the commit to compare with
 }
 
 func fullPlan() plan {
 	return plan{
-		rounds: 3, scrapes: 500, scraping: 2 * time.Second, minute: time.Minute, latency: 6 * time.Second,
-		locks: []int{0, 10_000, 100_000}, locksAtLoss: []int{0, 10_000, 100_000, 1_000_000},
-		targets: []int{1, 10, 100, 500}, standbys: []int{3, 30, 300},
-		window: 10 * time.Second, benchTime: "300ms", release: releaseCommit,
+		rounds: 3, scrapes: 500, scraping: 2 * time.Second, minute: time.Minute, latency: 17 * time.Second,
+		locks: 100_000, manyLocks: 1_000_000, losses: 9, targets: 500, standbys: 300,
+		window: 10 * time.Second, benchTime: "300ms", lossPoll: time.Second, release: releaseCommit,
 	}
 }
 
@@ -55,9 +55,8 @@ func fullPlan() plan {
 func smokePlan() plan {
 	return plan{
 		rounds: 1, scrapes: 5, scraping: 200 * time.Millisecond, minute: time.Second, latency: 200 * time.Millisecond,
-		locks: []int{0, 100}, locksAtLoss: []int{100},
-		targets: []int{1, 3}, standbys: []int{1, 3}, window: time.Second, benchTime: "1x",
-		release: "HEAD", // a shallow clone has no other commit
+		locks: 100, manyLocks: 100, losses: 1, targets: 3, standbys: 3, window: time.Second, benchTime: "1x",
+		lossPoll: 100 * time.Millisecond, release: "HEAD", // a shallow clone has no other commit
 	}
 }
 
@@ -73,7 +72,6 @@ func parts() []part {
 		{"loss", measureLoss},
 		{"exporters", measureExporters},
 		{"hostile", measureHostile},
-		{"poll", measurePoll},
 		{"scale", measureScale},
 		{"elector", measureElector},
 		{"guard", measureGuard},
@@ -90,8 +88,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	short := flags.Bool("smoke", false, "run every part as briefly as possible, to check that it works")
 	only := flags.String("parts", "",
 		"comma-separated `list` of parts to run: "+strings.Join(names(), ", ")+" (default all)")
-	update := flags.String("update", "",
-		"also replace the table in this `file`, and all results in the file beside it that ends in -details.md")
+	update := flags.String("update", "", "also replace the tables of these parts in this `file`")
 	baselineDSN := flags.String("baseline", "",
 		"only run SELECT 1 every second on the server at this `DSN`; used internally")
 	if err := flags.Parse(args); err != nil {
@@ -114,21 +111,13 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	klog.LogToStderr(false) // used by client-go
 	klog.SetOutput(io.Discard)
-	b := &bench{plan: fullPlan(), progress: stderr}
+	b := &bench{plan: fullPlan(), progress: stderr, output: stdout, page: *update}
 	if *short {
 		b.plan = smokePlan()
 	}
-	about, err := b.run(ctx, wanted)
-	if err != nil {
+	if err := b.run(ctx, wanted); err != nil {
 		fmt.Fprintf(stderr, "bench: %v\n", err)
 		return 1
-	}
-	fmt.Fprint(stdout, about+summary(b.rows))
-	if *update != "" {
-		if err := updateTables(*update, about, b.rows); err != nil {
-			fmt.Fprintf(stderr, "bench: -update: %v\n", err)
-			return 1
-		}
 	}
 	return 0
 }

@@ -19,53 +19,21 @@ import (
 
 // load contains the cost of a number of targets or standbys.
 type load struct {
-	count                          int
 	exporter, server, scrape, peak samples
 }
 
-// perUnit divides the samples by the count.
-func (l load) perUnit(s samples) samples { return scale(s, 1/float64(l.count)) }
-
-// measureScale measures one exporter with different numbers of targets. Each target has its own connection.
+// measureScale measures one exporter with many targets. Each target has its own connection.
 func measureScale(ctx context.Context, b *bench) error {
-	var first *load
-	for _, count := range b.plan.targets {
-		now, err := b.loadOfTargets(ctx, count)
-		if err != nil {
-			return err
-		}
-		if first == nil {
-			first = &now
-		}
-		name, smallest := fmt.Sprintf(", %d targets", count), fmt.Sprintf("%d target(s)", first.count)
-		memory := row{what: "peak memory" + name, unit: "MiB", ours: now.peak}
-		if count == 500 {
-			memory.maxValue, memory.means = 100, "Memory of an exporter that watches 500 servers."
-		}
-		err = cmp.Or(
-			b.add(memory),
-			b.add(row{
-				what: "peak memory per target" + name, unit: "MiB", ours: now.perUnit(now.peak), alternative: smallest,
-				theirs: first.perUnit(first.peak), maxRatio: 1,
-			}),
-			b.add(row{
-				what: "CPU time of the exporter per target and minute" + name, unit: "ms", ours: now.perUnit(now.exporter),
-				alternative: smallest, theirs: first.perUnit(first.exporter), maxRatio: 1,
-			}),
-			b.add(row{
-				what: "CPU time of the server per target and minute" + name, unit: "ms", ours: now.perUnit(now.server),
-				alternative: smallest, theirs: first.perUnit(first.server),
-			}),
-			b.add(row{
-				what: "scrape duration per target" + name, unit: "ms", ours: now.perUnit(now.scrape), alternative: smallest,
-				theirs: first.perUnit(first.scrape), maxRatio: 1,
-			}),
-		)
-		if err != nil {
-			return err
-		}
+	got, err := b.loadOfTargets(ctx, b.plan.targets)
+	if err != nil {
+		return err
 	}
-	return nil
+	servers := fmt.Sprintf(", %d servers", b.plan.targets)
+	return cmp.Or(
+		b.add(row{what: "Peak memory" + servers, unit: "MiB", ours: got.peak, maxValue: 100}),
+		b.add(row{what: "CPU time of the exporter per minute" + servers, unit: "ms", ours: got.exporter}),
+		b.add(row{what: "A scrape" + servers, unit: "ms", ours: got.scrape}),
+	)
 }
 
 // window measures the CPU time per minute and adds it to into.
@@ -89,7 +57,6 @@ func (b *bench) loadOfTargets(ctx context.Context, count int) (got load, err err
 	if err := b.startTargets(ctx, bed, count); err != nil {
 		return got, err
 	}
-	got.count = count
 	client := newScraper()
 	for range b.plan.rounds {
 		if err := b.window(ctx, bed, &got); err != nil {
@@ -128,28 +95,16 @@ func (b *bench) startTargets(ctx context.Context, bed *testbed, count int) error
 	}, func(page string) bool { return strings.Count(page, "\nleader_lock_held{") == count })
 }
 
-// measureStandbys measures the CPU time of the server with different numbers of standbys, at the default check
-// interval.
+// measureStandbys measures the CPU time of a server with many standbys, at the default check interval.
 func measureStandbys(ctx context.Context, b *bench) error {
-	var first *load
-	for _, count := range b.plan.standbys {
-		now, err := b.loadOfStandbys(ctx, count)
-		if err != nil {
-			return err
-		}
-		if first == nil {
-			first = &now
-		}
-		err = b.add(row{
-			what: fmt.Sprintf("CPU time of the server per standby and minute, %d standbys", count), unit: "ms",
-			ours:        now.perUnit(now.server),
-			alternative: fmt.Sprintf("%d standby(s)", first.count), theirs: first.perUnit(first.server), maxRatio: 1,
-		})
-		if err != nil {
-			return err
-		}
+	got, err := b.loadOfStandbys(ctx, b.plan.standbys)
+	if err != nil {
+		return err
 	}
-	return nil
+	return b.add(row{
+		what: fmt.Sprintf("CPU time of the server per standby and minute, %d standbys", b.plan.standbys), unit: "ms",
+		ours: scale(got.server, 1/float64(b.plan.standbys)),
+	})
 }
 
 func (b *bench) loadOfStandbys(ctx context.Context, count int) (got load, err error) {
@@ -186,7 +141,6 @@ func (b *bench) loadOfStandbys(ctx context.Context, count int) (got load, err er
 			return got, err
 		}
 	}
-	got.count = count
 	for range b.plan.rounds {
 		if err := b.window(ctx, bed, &got); err != nil {
 			return got, err

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -46,32 +45,18 @@ func (s scraper) scrape(ctx context.Context, url string) (took time.Duration, pa
 	return took, "\n" + string(text), err
 }
 
-// scrapes lets the clients scrape as often as possible and returns the duration of each scrape.
-func (b *bench) scrapes(ctx context.Context, url string, clients int) (took []time.Duration, err error) {
-	var all sync.WaitGroup
-	var mu sync.Mutex
-	end := time.Now().Add(b.plan.scraping)
-	for range clients {
-		all.Go(func() {
-			client := newScraper()
-			for n := 0; n < 2 || n < b.plan.scrapes/clients && time.Now().Before(end); n++ {
-				one, _, failure := client.scrape(ctx, url)
-				mu.Lock()
-				if failure != nil {
-					err = failure
-				} else if n > 0 { // the first scrape opens the connection
-					took = append(took, one)
-				}
-				mu.Unlock()
-				if failure != nil {
-					return
-				}
-			}
-			client.client.CloseIdleConnections()
-		})
+// scrapes scrapes without a pause, and returns the duration of each scrape.
+func (b *bench) scrapes(ctx context.Context, url string) (took []time.Duration, err error) {
+	client := newScraper()
+	defer client.client.CloseIdleConnections()
+	for end := time.Now().Add(b.plan.scraping); len(took) < 2 || len(took) < b.plan.scrapes && time.Now().Before(end); {
+		one, _, err := client.scrape(ctx, url)
+		if err != nil {
+			return nil, err
+		}
+		took = append(took, one)
 	}
-	all.Wait()
-	return took, err
+	return took[1:], nil // the first scrape opens the connection
 }
 
 // quantile returns the q-quantile of the durations in milliseconds.

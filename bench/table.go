@@ -46,7 +46,7 @@ func number(v float64) string {
 // row is one row of the table. Without an alternative it only has our own result.
 type row struct {
 	what, unit  string
-	means       string // what the row means for users; rows without it are only in the table with the details
+	means       string // replaces what in the table
 	ours        samples
 	alternative string
 	theirs      samples
@@ -80,68 +80,35 @@ func (r row) line() string {
 		ratio = number(r.ratio())
 	}
 	target, met := r.target()
-	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s | %s |", r.what, r.unit, r.ours, r.alternative, r.theirs, ratio,
-		target, met)
-}
-
-// summary formats the rows that say what they mean, for docs/performance.md.
-func summary(rows []row) string {
-	var text strings.Builder
-	text.WriteString("| what you get | result | compared with | its result | ratio | target |\n" +
-		"|---|---|---|---|---|---|\n")
-	for _, r := range rows {
-		if r.means == "" {
-			continue
-		}
-		theirs, ratio := "", ""
-		if len(r.theirs) > 0 {
-			theirs, ratio = number(r.theirs.median())+" "+r.unit, number(r.ratio())
-		}
-		target, met := r.target()
-		if met != "" {
-			target += ": " + met
-		}
-		fmt.Fprintf(&text, "| %s | %s %s | %s | %s | %s | %s |\n", r.means, number(r.ours.median()), r.unit, r.alternative,
-			theirs, ratio, target)
+	if met != "" {
+		target += ": " + met
 	}
-	return text.String()
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s |", cmp.Or(r.means, r.what), r.unit, r.ours, r.alternative,
+		r.theirs, ratio, target)
 }
 
-// details formats all rows.
-func details(rows []row) string {
+// table formats the rows of a part.
+func table(rows []row) string {
 	var text strings.Builder
-	text.WriteString("| measurement | unit | ours: median (range) | compared with | median (range) | ratio | target | " +
-		"met |\n|---|---|---|---|---|---|---|---|\n")
+	text.WriteString("| measurement | unit | result | compared with | its result | ratio | target |\n" +
+		"|---|---|---|---|---|---|---|\n")
 	for _, r := range rows {
 		text.WriteString(r.line() + "\n")
 	}
 	return text.String()
 }
 
-// updateTables writes the summary to a Markdown file, and the details to the one beside it.
-func updateTables(file, about string, rows []row) error {
-	return cmp.Or(replaceTable(file, about+summary(rows)), replaceTable(detailsOf(file), about+details(rows)))
-}
-
-// detailsOf returns the path of the file with the details.
-func detailsOf(file string) string { return strings.TrimSuffix(file, ".md") + "-details.md" }
-
-const (
-	tableStart = "<!-- begin output of make bench -->\n"
-	tableEnd   = "<!-- end output of make bench -->\n"
-)
-
-// replaceTable replaces the text between the two markers in the file.
-func replaceTable(file, table string) error {
+// replaceSection replaces the text between the two markers with this name in the file.
+func replaceSection(file, name, section string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	before, rest, ok := strings.Cut(string(text), tableStart)
-	_, after, ended := strings.Cut(rest, tableEnd)
+	start, end := "<!-- begin "+name+": written by make bench -->", "<!-- end "+name+" -->"
+	before, rest, ok := strings.Cut(string(text), start)
+	_, after, ended := strings.Cut(rest, end)
 	if !ok || !ended {
-		return fmt.Errorf("%s does not contain the lines %q and %q", file, strings.TrimSpace(tableStart),
-			strings.TrimSpace(tableEnd))
+		return fmt.Errorf("%s does not contain the lines %q and %q", file, start, end)
 	}
-	return os.WriteFile(file, []byte(before+tableStart+table+tableEnd+after), 0o644)
+	return os.WriteFile(file, []byte(before+start+"\n"+section+end+after), 0o644)
 }

@@ -13,17 +13,17 @@ import (
 
 func TestRowLine(t *testing.T) {
 	for want, r := range map[string]row{
-		"| poll | µs | 20.0 (10.0 to 300) | SELECT 1 | 5.00 (4.00 to 6.00) | 4.00 | ratio at most 8.00 | yes |": {
+		"| poll | µs | 20.0 (10.0 to 300) | SELECT 1 | 5.00 (4.00 to 6.00) | 4.00 | ratio at most 8.00: yes |": {
 			what: "poll", unit: "µs", ours: samples{300, 10, 20}, alternative: "SELECT 1", theirs: samples{4, 6}, maxRatio: 8,
 		},
-		"| poll | µs | 9.00 | SELECT 1 | 1.00 | 9.00 | ratio at most 8.00 | **no** |": {
+		"| poll | µs | 9.00 | SELECT 1 | 1.00 | 9.00 | ratio at most 8.00: **no** |": {
 			what: "poll", unit: "µs", ours: samples{9}, alternative: "SELECT 1", theirs: samples{1}, maxRatio: 8,
 		},
-		"| share | % | 2.50 (2.00 to 3.00) |  |  |  | at most 2.00 % | **no** |": {
+		"| share | % | 2.50 (2.00 to 3.00) |  |  |  | at most 2.00 %: **no** |": {
 			what: "share", unit: "%",
 			ours: samples{2, 3}, maxValue: 2,
 		},
-		"| conns |  | 0 | x | 0 |  |  |  |": {
+		"| conns |  | 0 | x | 0 |  |  |": {
 			what: "conns", ours: samples{0},
 			alternative: "x", theirs: samples{0},
 		},
@@ -43,39 +43,36 @@ func TestAddRejectsRowsWithoutSamples(t *testing.T) {
 	}
 }
 
-func TestReplaceTable(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "performance.md")
-	if err := os.WriteFile(file, []byte("before\n"+tableStart+"old\n"+tableEnd+"after\n"), 0o600); err != nil {
+func TestEachPartReplacesOnlyItsOwnSectionOfThePage(t *testing.T) {
+	page, err := os.ReadFile("../docs/performance.md")
+	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 {
-		if err := replaceTable(file, "new\n"); err != nil {
+	file := filepath.Join(t.TempDir(), "performance.md")
+	if err := os.WriteFile(file, page, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sections := append(names(), "machine")
+	for _, name := range append(sections, sections...) {
+		if err := replaceSection(file, name, "REPLACED\n"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got, _ := os.ReadFile(file); string(got) != "before\n"+tableStart+"new\n"+tableEnd+"after\n" {
-		t.Errorf("%s", got)
+	got, _ := os.ReadFile(file)
+	if text := string(got); strings.Count(text, "REPLACED") != len(sections) || strings.Contains(text, "| ratio |") ||
+		strings.Count(text, "\n## ") != strings.Count(string(page), "\n## ") {
+		t.Errorf("the page is\n%s", got)
 	}
-	if err := os.WriteFile(file, []byte("before\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := replaceTable(file, "new\n"); err == nil || !strings.Contains(err.Error(), file) {
-		t.Errorf("file without markers: %v", err)
+	if err := replaceSection(file, "unknown", ""); err == nil || !strings.Contains(err.Error(), file) {
+		t.Errorf("a section without markers: %v", err)
 	}
 }
 
-// These are the files that make bench updates.
-func TestPerformancePagesContainTheTables(t *testing.T) {
-	const page = "../docs/performance.md"
-	for _, file := range []string{page, detailsOf(page)} {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, rest, _ := strings.Cut(string(text), tableStart)
-		table, _, ok := strings.Cut(rest, tableEnd)
-		if !ok || !strings.Contains(table, "\n| ") {
-			t.Errorf("%s has no table between the marks", file)
+func TestMomentsCoverTheInterval(t *testing.T) {
+	for n := range 4 {
+		a, b := moment(4*time.Hour, n, 4), moment(4*time.Hour, n, 4)
+		if a == b || int(a.Hours()) != n {
+			t.Errorf("moments %v and %v, want different ones in hour %d", a, b, n)
 		}
 	}
 }
