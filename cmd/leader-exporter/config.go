@@ -8,13 +8,21 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 )
 
-// load reads the configuration, and warns about environment variables that have no effect.
+// load reads the configuration, and warns about settings that may not have the expected effect.
 func (p *program) load() (config.Config, error) {
 	c, err := config.Load(p.targets.File)
 	if err == nil && len(c.IgnoredVariables) > 0 {
 		p.fail("warning: using %s, not %s", c.Origin, strings.Join(c.IgnoredVariables, " or "))
 	}
-	return c, err
+	if err != nil {
+		return c, err
+	}
+	for _, target := range c.Targets {
+		for _, warning := range target.Source.Warnings() {
+			p.fail("warning: target %s: %s", target.Name, warning)
+		}
+	}
+	return c, nil
 }
 
 // checkConfig validates the configuration, and returns the exit code.

@@ -39,7 +39,7 @@ func TestDocumentationHasExactlyTheExistingFlags(t *testing.T) {
 		}
 		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
 			there[flag.Name] = true
-			if flag.Name != "web.systemd-socket" && !strings.Contains(text, "`--"+flag.Name+"`") {
+			if !strings.Contains(text, "`--"+flag.Name+"`") {
 				t.Errorf("docs/command-line.md does not name --%s", flag.Name)
 			}
 		})

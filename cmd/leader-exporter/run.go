@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 	"github.com/plexsphere/leader-exporter/internal/exporter/httpserver"
 	"github.com/plexsphere/leader-exporter/internal/exporter/targets"
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
 // The exit codes. Only check returns 1 and 2, so that scripts can rely on them.
@@ -89,6 +89,7 @@ type program struct {
 
 // run parses the command line, runs the command, and returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	config.CleanLibpqVariables()
 	p := &program{stdout: stdout, stderr: stderr, variables: strings.NewReplacer()}
 	if err := cli.Execute(p.newRoot(ctx), args, stdout, stderr); err != nil {
 		return p.fail("%v (try --help)", err)
@@ -135,13 +136,13 @@ func (p *program) readEnvironment(flags *pflag.FlagSet) (err error) {
 	var names []string
 	flags.VisitAll(func(flag *pflag.Flag) {
 		name := "LEADER_EXPORTER_" + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(flag.Name))
-		text := strings.TrimSpace(os.Getenv(name))
+		text := input.Variable(name)
 		if flag.Changed || text == "" {
 			return
 		}
 		names = append(names, "--"+flag.Name, name)
 		for value := range strings.SplitSeq(text, "\n") { // a repeated flag has one value in each line
-			err = cmp.Or(err, flags.Set(flag.Name, value))
+			err = cmp.Or(err, flags.Set(flag.Name, input.Clean(value)))
 		}
 	})
 	p.variables = strings.NewReplacer(names...)
@@ -162,6 +163,9 @@ func (p *program) validate() error {
 // validateWeb checks the web configuration. Only serve needs it. Users of the other commands may not have the right to
 // read its keys.
 func (p *program) validateWeb() error {
+	if err := config.CheckPrometheusFile(*p.web.WebConfigFile); err != nil {
+		return fmt.Errorf("--web.config.file=%s: %w", *p.web.WebConfigFile, err)
+	}
 	if err := toolkit.Validate(*p.web.WebConfigFile); err != nil {
 		return fmt.Errorf("--web.config.file=%s: %w", *p.web.WebConfigFile, config.RedactYAMLError(err))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/spf13/pflag"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
@@ -80,6 +81,9 @@ func (o termsOptions) reader(ctx context.Context, file string) (console.ReadTerm
 			page, err := store.Terms(q)
 			return status.NewTermsResponse(page, nil), err // a file does not tell which terms are ongoing
 		}, nil
+	}
+	if err := config.CheckPrometheusFile(o.httpConfig); err != nil {
+		return nil, fmt.Errorf("--http.config.file=%s: %w", o.httpConfig, err)
 	}
 	exporter, err := o.address()
 	if err != nil {

@@ -3,19 +3,19 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/plexsphere/leader-exporter/internal/demo/replica"
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
 // replicaOptions are the flags of the command replica.
 type replicaOptions struct{ replica.Options }
 
 func (o *replicaOptions) declare(flags *pflag.FlagSet) {
-	o.DSN = os.Getenv("PLEXSPHERE_DSN")
+	o.DSN = input.Variable("PLEXSPHERE_DSN")
 	flags.StringVar(&o.Name, "name", "plexsphere", "The application_name of the database sessions.")
 	flags.StringVar(&o.Address, "web.listen-address", "127.0.0.1:0", "Address of /metrics and /readyz.")
 	flags.DurationVar(&o.CheckInterval, "check-interval", 5*time.Second, "Time between two leadership checks.")
@@ -39,7 +39,7 @@ func (o *replicaOptions) declare(flags *pflag.FlagSet) {
 
 func (o *replicaOptions) validate() (err error) {
 	const least, nonceTTL = time.Millisecond, "PLEXSPHERE_SSE_NONCE_TTL"
-	if text := os.Getenv(nonceTTL); text != "" && o.NonceTTL == 0 {
+	if text := input.Variable(nonceTTL); text != "" && o.NonceTTL == 0 {
 		if o.NonceTTL, err = time.ParseDuration(text); err != nil {
 			return fmt.Errorf("%s=%s: want a duration such as 5s", nonceTTL, text)
 		}

@@ -70,6 +70,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 
 	root := &cobra.Command{Use: "plexsphere-demo [command]", Long: help, RunE: upCommand.RunE}
+	root.Flags().AddFlagSet(upCommand.Flags())
 	root.AddCommand(upCommand, replicaCommand)
 	if err := cli.Execute(root, args, stdout, stderr); err != nil {
 		fmt.Fprintf(stderr, "plexsphere-demo: %v%s\n", err, hint)

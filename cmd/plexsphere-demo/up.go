@@ -13,6 +13,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/demo/stack"
 	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
 // upOptions are the flags of the command up.
@@ -54,9 +55,10 @@ func (o *upOptions) validate() error {
 	}
 	if o.grafana != "" {
 		var grafanaErr error
+		password, _ := input.Verbatim("GRAFANA_PASSWORD")
 		o.Grafana, grafanaErr = grafanaapi.New(o.grafana, grafanaapi.Login{
-			User: cmp.Or(os.Getenv("GRAFANA_USER"), "admin"), Password: os.Getenv("GRAFANA_PASSWORD"),
-			Token: os.Getenv("GRAFANA_TOKEN"),
+			User: cmp.Or(input.Variable("GRAFANA_USER"), "admin"), Password: password,
+			Token: input.Variable("GRAFANA_TOKEN"),
 		})
 		if grafanaErr != nil {
 			err = errors.Join(err, fmt.Errorf("--grafana: %w", grafanaErr)) // the value may contain a password

@@ -24,6 +24,8 @@ func TestRunReportsWrongFlags(t *testing.T) {
 		{"up --check-interval=2h", exitUsage, "--check-interval=2h0m0s: alerts: CheckInterval: "},
 		{"up --port-base=65001", exitUsage, "--port-base=65001: want 0 to 65000"},
 		{"up --grafana=localhost:3000", exitUsage, "--grafana: want an address like http://localhost:3000"},
+		{"--replicas=0", exitUsage, "--replicas=0: want 1 to 50"},
+		{"replica --no-step-down-when-exhausted --cooldown=-1s", exitUsage, "--cooldown=-1s: want at least 0s"},
 		{"down", exitUsage, "unexpected down"},
 		{"up --loop-interval=1ms", exitUsage, "--loop-interval=1ms: want at least 50ms"},
 		{"replica --loop-interval=0s", exitUsage, "--loop-interval=0s: want at least 1ms"},

@@ -33,7 +33,7 @@ func mayImport() map[string][]string {
 		"internal/exporter/web":     {"internal/exporter/history", "internal/exporter/status", "lockwatch"},
 		"alerts":                    nil,
 		"dashboards":                nil,
-		"internal/exporter/config":  {"lockkey", "lockwatch"},
+		"internal/exporter/config":  {"internal/input", "internal/safesql", "lockkey", "lockwatch"},
 		"internal/exporter/console": {"internal/exporter/history", "internal/exporter/status"},
 		"internal/exporter/targets": {
 			"collector", "internal/exporter/config", "internal/exporter/history",
@@ -42,11 +42,11 @@ func mayImport() map[string][]string {
 		"cmd/leader-exporter": {
 			"alerts", "internal/cli", "internal/exporter/config", "internal/exporter/console", "internal/exporter/history",
 			"internal/exporter/httpserver", "internal/exporter/status", "internal/exporter/targets", "internal/exporter/web",
-			"lockwatch",
+			"internal/input", "lockwatch",
 		},
 		"internal/exporter/httpserver": nil,
 		"cmd/plexsphere-demo": {
-			"internal/cli", "internal/demo/replica", "internal/demo/stack", "internal/grafanaapi",
+			"internal/cli", "internal/demo/replica", "internal/demo/stack", "internal/grafanaapi", "internal/input",
 		},
 		"internal/demo/replica": {"leader", "worker", "loop", "internal/demo/workload"},
 		"internal/demo/stack": {
@@ -63,7 +63,9 @@ func mayImport() map[string][]string {
 		"deploy/prometheus":                nil,
 		"internal/child":                   nil,
 		"internal/grafanaapi":              nil,
-		"internal/cli":                     nil,
+		"internal/cli":                     {"internal/input"},
+		"internal/input":                   nil,
+		"cmd/leader-exporter/config":       {"internal/exporter/config", "lockwatch"},
 		"internal/testing/demotest":        {"internal/testing/pgserver/pgtest", "internal/testing/syncbuf"},
 		"internal/testing/faultproxy":      nil,
 		"internal/testing/freeport":        nil,
@@ -80,7 +82,7 @@ func mayImport() map[string][]string {
 		"internal/arch":            nil,
 		"internal/readme":          nil,
 		"internal/proof": {
-			"internal/cli", "internal/testing/faultproxy", "internal/testing/pgserver",
+			"internal/cli", "internal/input", "internal/testing/faultproxy", "internal/testing/pgserver",
 			"leader", "lockkey",
 		},
 		"internal/pgconnect":             nil,

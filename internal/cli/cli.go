@@ -37,9 +37,13 @@ func setVersion() {
 // Execute runs the command that the arguments select. It returns errors and does not print them. No command takes
 // arguments besides its flags.
 func Execute(root *cobra.Command, args []string, stdout, stderr io.Writer) error {
-	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
+	args, err := translate(root, args)
+	if err != nil {
+		return err
+	}
+	root.SetArgs(args)
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SuggestionsMinimumDistance = 2
 	root.Version = fmt.Sprintf("%s (revision %s, %s)", version.Version, version.GetRevision(), version.GoVersion)

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/plexsphere/leader-exporter/internal/cli"
+	"github.com/plexsphere/leader-exporter/internal/input"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 
@@ -45,7 +45,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			return errors.New("want at least one transaction, one handover and 1ms")
 		}
 		code = failed
-		results, err := compare(ctx, cmp.Or(dsn, os.Getenv("DSN")), ways(), p, stderr)
+		results, err := compare(ctx, cmp.Or(dsn, input.Variable("DSN")), ways(), p, stderr)
 		if err != nil {
 			return err
 		}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/input"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -36,7 +36,7 @@ func LongestCheckInterval(path, name string) (longest time.Duration, err error) 
 
 // checkIntervalFromEnvironment returns 0 if the variable is not set.
 func checkIntervalFromEnvironment() (time.Duration, error) {
-	text := os.Getenv(intervalVariable)
+	text := input.Variable(intervalVariable)
 	if text == "" {
 		return 0, nil
 	}

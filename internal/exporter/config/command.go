@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
 const (
@@ -29,6 +32,16 @@ const (
 type Command struct {
 	Origin string // name of the variable or key, for errors
 	Args   []string
+}
+
+// commandFromEnvironment returns a line for sh. Quotes around it come from an env file, unless they enclose the path of
+// a program.
+func commandFromEnvironment() string {
+	line := input.Variable(commandVariable)
+	if _, err := exec.LookPath(os.ExpandEnv(line)); err == nil {
+		line, _ = input.Verbatim(commandVariable)
+	}
+	return line
 }
 
 // Connector returns a function that reads the source for each connection. The function remembers the password of the
@@ -84,7 +97,10 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 	case errors.Is(err, exec.ErrWaitDelay): // the command has succeeded, but left a process that keeps its output open
 		err = nil
 	}
-	password = strings.TrimRight(stdout.String(), "\r\n")
+	if err == nil {
+		password, err = input.Text(stdout.buffer.Bytes())
+	}
+	password = strings.TrimRight(password, "\r\n")
 	if err == nil && password == "" {
 		err = errors.New("the command printed no password")
 	}

@@ -2,11 +2,7 @@
 package config
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +10,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/plexsphere/leader-exporter/internal/input"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
@@ -60,12 +57,12 @@ func Load(path string) (Config, error) {
 			Origin:  source.Origin, IgnoredVariables: ignoredVariables(source.Origin),
 		}, nil
 	}
-	content, err := os.ReadFile(path)
+	content, err := input.ReadFile(path, input.MaxFile)
 	if err != nil {
 		return Config{}, fmt.Errorf("--config.file: %w", err)
 	}
 	c, err := parse(path, content)
-	c.Origin, c.IgnoredVariables = path, ignoredVariables(string(content), electionVariable, keyVariable, intervalVariable)
+	c.Origin, c.IgnoredVariables = path, ignoredVariables(content, electionVariable, keyVariable, intervalVariable)
 	return c, err
 }
 
@@ -77,12 +74,12 @@ func defaultLock() lockwatch.Lock {
 // lockFromEnvironment returns the lock that the environment selects. As in the elector, a key can override that of the
 // election.
 func lockFromEnvironment() (lockwatch.Lock, error) {
-	lock, err := lockOf(os.Getenv(electionVariable))
+	lock, err := lockOf(input.Variable(electionVariable))
 	if err != nil {
 		return lock, fmt.Errorf("%s: %w (to watch several elections, list them in a file, see --config.file)",
 			electionVariable, err)
 	}
-	if text := os.Getenv(keyVariable); text != "" {
+	if text := input.Variable(keyVariable); text != "" {
 		if lock.Key, err = lockkey.Parse(text); err != nil {
 			return lock, fmt.Errorf("%s: %w", keyVariable, err)
 		}
@@ -101,26 +98,21 @@ func lockOf(election string) (lockwatch.Lock, error) {
 }
 
 // parse reads the content of the file.
-func parse(path string, content []byte) (Config, error) {
-	var document, second yaml.Node
+func parse(path, content string) (Config, error) {
 	d := &decoder{path: path}
 	var c Config
-	documents := yaml.NewDecoder(bytes.NewReader(content))
-	err := documents.Decode(&document)
-	if err == nil {
-		if err = documents.Decode(&second); err == nil {
-			d.problem(&second, "want one YAML document, but a second one starts here")
-			return c, d.err()
-		}
-	}
-	if !errors.Is(err, io.EOF) {
-		return Config{}, fmt.Errorf("%s: %w", path, RedactYAMLError(err))
-	}
-	if len(document.Content) == 0 {
+	documents, err := parseYAML(content)
+	switch {
+	case err != nil:
+		return c, fmt.Errorf("%s: %w", path, err)
+	case len(documents) == 0:
 		d.problem(&yaml.Node{Line: 1}, "the file is empty")
 		return c, d.err()
+	case len(documents) > 1:
+		d.problem(documents[1], "want one YAML document, but a second one starts here")
+		return c, d.err()
 	}
-	root := document.Content[0]
+	root := documents[0].Content[0]
 	d.mapping(root, "", map[string]func(*yaml.Node, string){
 		"check_interval": func(n *yaml.Node, at string) { c.CheckInterval = d.duration(n, at) },
 		"poll_interval":  func(n *yaml.Node, at string) { c.PollInterval = d.duration(n, at) },
@@ -136,22 +128,6 @@ func parse(path string, content []byte) (Config, error) {
 	return c, d.err()
 }
 
-// yamlError matches the start of errors from the YAML library, up to the line number.
-var yamlError = regexp.MustCompile(`yaml: (?:unmarshal errors:\s+)?(line \d+)?`)
-
-// RedactYAMLError removes everything but the line number from a YAML error, because the rest can contain a secret. It
-// returns other errors unchanged.
-func RedactYAMLError(err error) error {
-	switch match := yamlError.FindStringSubmatch(err.Error()); {
-	case match == nil:
-		return err
-	case match[1] == "":
-		return errors.New("invalid YAML")
-	default:
-		return errors.New(match[1] + ": invalid YAML")
-	}
-}
-
 // target reads one target. names has the names of the targets before it.
 func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target {
 	t := Target{Labels: make(map[string]string)}
@@ -160,13 +136,13 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 		"name": func(n *yaml.Node, at string) { t.Name = d.uniqueName(n, at, names, "target") },
 		"dsn": func(n *yaml.Node, at string) {
 			sources++
-			t.Source.Origin, t.Source.DSN = d.location(n, at), d.nonEmpty(n, at)
+			t.Source.Origin, t.Source.DSN = d.location(n, at), d.required(n, at)
 		},
 		"dsn_file": func(n *yaml.Node, at string) {
 			sources++
-			t.Source.Origin, t.Source.DSNFile = d.location(n, at), File{d.location(n, at), d.nonEmpty(n, at)}
+			t.Source.Origin, t.Source.DSNFile = d.location(n, at), File{d.location(n, at), d.required(n, at)}
 		},
-		"password_file": func(n *yaml.Node, at string) { t.Source.PasswordFile = File{d.location(n, at), d.nonEmpty(n, at)} },
+		"password_file": func(n *yaml.Node, at string) { t.Source.PasswordFile = File{d.location(n, at), d.required(n, at)} },
 		"password_command": func(n *yaml.Node, at string) {
 			t.Source.PasswordCommand = Command{d.location(n, at), d.scalars(n, at)}
 			if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
@@ -196,6 +172,10 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 	default:
 		d.problem(n, "%s: set dsn or dsn_file, not both", at)
 	}
+	isNamed := func(l lockwatch.Lock) bool { return strings.HasPrefix(l.Name, DefaultLock+"/") }
+	if t.Labels["election"] != "" && slices.ContainsFunc(t.Locks, isNamed) {
+		d.problem(n, "%s.labels.election: the named election of this target already uses this label", at)
+	}
 	if len(t.Locks) == 0 {
 		t.Locks = []lockwatch.Lock{defaultLock()}
 	}
@@ -208,8 +188,7 @@ var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 // reservedLabels returns the labels that Prometheus or the exporter's metrics already use.
 func reservedLabels() []string {
 	return []string{
-		"target", "datname", "lock", "election", "client_addr", "application_name", "usename", "reason", "le", "job",
-		"instance",
+		"target", "datname", "lock", "client_addr", "application_name", "usename", "reason", "le", "job", "instance",
 	}
 }
 
@@ -222,7 +201,7 @@ func (d *decoder) labels(n *yaml.Node, at string, into map[string]string) {
 		case slices.Contains(reservedLabels(), name):
 			d.problem(key, "%s: the exporter or Prometheus already uses this label", at)
 		default:
-			into[name] = d.scalar(value, at)
+			into[name] = d.text(value, at)
 		}
 	})
 }
@@ -237,14 +216,14 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		"name": func(n *yaml.Node, at string) { l.Name = d.uniqueName(n, at, names, "lock of the target") },
 		"key": func(n *yaml.Node, at string) {
 			hasKey = true
-			key, err := lockkey.Parse(d.scalar(n, at))
+			key, err := lockkey.Parse(d.setting(n, at))
 			if err != nil {
 				d.problem(n, "%s: %v", at, err)
 			}
 			l.Key = key
 		},
 		"election": func(n *yaml.Node, at string) {
-			lock, err := lockOf(d.scalar(n, at))
+			lock, err := lockOf(d.setting(n, at))
 			if err != nil {
 				d.problem(n, "%s: %v", at, err)
 			}
@@ -253,12 +232,12 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		},
 		"check_interval": func(n *yaml.Node, at string) {
 			var err error
-			if l.CheckInterval, err = parseCheckInterval(d.scalar(n, at)); err != nil {
+			if l.CheckInterval, err = parseCheckInterval(d.setting(n, at)); err != nil {
 				d.problem(n, "%s: %q: %v", at, n.Value, err)
 			}
 		},
-		"databases":                  func(n *yaml.Node, at string) { l.Databases = d.scalars(n, at) },
-		"expected_application_names": func(n *yaml.Node, at string) { l.ExpectedApplicationNames = d.scalars(n, at) },
+		"databases":                  func(n *yaml.Node, at string) { l.Databases = d.settings(n, at) },
+		"expected_application_names": func(n *yaml.Node, at string) { l.ExpectedApplicationNames = d.settings(n, at) },
 	})
 	if election != nil {
 		if l.Name != "" || hasKey {

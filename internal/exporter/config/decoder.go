@@ -3,13 +3,15 @@ package config
 import (
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
 // decoder reads YAML nodes and collects all mistakes with their line numbers. yaml.v3 does not report line numbers and
@@ -19,17 +21,28 @@ import (
 type decoder struct {
 	path     string // of the file
 	problems []string
+	inserted int // bytes from environment variables
 }
+
+// maxProblems is how many mistakes an error lists.
+const maxProblems = 100
 
 // problem records a mistake at a node. The text must not repeat values that can be secret.
 func (d *decoder) problem(n *yaml.Node, format string, args ...any) {
-	d.problems = append(d.problems, fmt.Sprintf("%s:%d: %s", d.path, n.Line, fmt.Sprintf(format, args...)))
+	text := "" // only counted
+	if len(d.problems) < maxProblems {
+		text = fmt.Sprintf("%s:%d: %s", d.path, n.Line, fmt.Sprintf(format, args...))
+	}
+	d.problems = append(d.problems, text)
 }
 
 // err returns all mistakes, one per line.
 func (d *decoder) err() error {
 	if len(d.problems) == 0 {
 		return nil
+	}
+	if more := len(d.problems) - maxProblems; more > 0 {
+		return fmt.Errorf("%s\n%s: and %d more", strings.Join(d.problems[:maxProblems], "\n"), d.path, more)
 	}
 	return errors.New(strings.Join(d.problems, "\n"))
 }
@@ -42,6 +55,9 @@ func (d *decoder) location(n *yaml.Node, at string) string {
 // mapping calls the function of each key with its value.
 func (d *decoder) mapping(n *yaml.Node, at string, keys map[string]func(*yaml.Node, string)) {
 	d.eachKey(n, at, func(key, value *yaml.Node, at string) {
+		if strings.HasPrefix(at, "x-") { // a place for anchors, as in Docker Compose
+			return
+		}
 		read, known := keys[key.Value]
 		if !known {
 			var names []string
@@ -56,29 +72,9 @@ func (d *decoder) mapping(n *yaml.Node, at string, keys map[string]func(*yaml.No
 	})
 }
 
-// eachKey calls f for each key of a mapping.
-func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node, at string)) {
-	n = resolve(n)
-	if n.Kind != yaml.MappingNode {
-		d.problem(n, "%s: want a mapping", orFile(at))
-		return
-	}
-	seen := make(map[string]bool)
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, value := n.Content[i], n.Content[i+1]
-		keyPath := strings.TrimPrefix(at+"."+key.Value, ".")
-		if seen[key.Value] {
-			d.problem(key, "%s is set twice", keyPath)
-			continue
-		}
-		seen[key.Value] = true
-		f(key, resolve(value), keyPath)
-	}
-}
-
 // sequence calls f for each element of a list.
 func (d *decoder) sequence(n *yaml.Node, at string, f func(n *yaml.Node, at string)) {
-	if n.Kind != yaml.SequenceNode {
+	if n.Kind != yaml.SequenceNode && !isNull(n) {
 		d.problem(n, "%s: want a list", at)
 		return
 	}
@@ -114,18 +110,48 @@ func (d *decoder) scalar(n *yaml.Node, at string) string {
 	}
 	return variable.ReplaceAllStringFunc(n.Value, func(reference string) string {
 		name := variable.FindStringSubmatch(reference)[1]
-		value, set := os.LookupEnv(name)
+		value, set := input.Verbatim(name)
 		if !set {
 			d.problem(n, "%s: the environment variable %s is not set", at, name)
 		}
-		return strings.TrimRight(value, "\r\n")
+		if d.inserted += len(value); d.inserted > maxExpanded {
+			d.problem(n, "%s: with its variables replaced, the file exceeds the limit of %d MiB", at, maxExpanded>>20)
+			return ""
+		}
+		return value
 	})
 }
 
-// nonEmpty returns a single value, which must not be empty.
-func (d *decoder) nonEmpty(n *yaml.Node, at string) string {
-	before := len(d.problems)
+// setting is scalar for a value that is no free text. If it is a single variable, it may be in quotes.
+func (d *decoder) setting(n *yaml.Node, at string) string {
+	if variable.FindString(n.Value) == n.Value {
+		return input.Clean(d.scalar(n, at))
+	}
+	return d.scalar(n, at)
+}
+
+// text is scalar for the value of a label.
+func (d *decoder) text(n *yaml.Node, at string) string {
 	value := d.scalar(n, at)
+	if !utf8.ValidString(value) {
+		d.problem(n, "%s: want text in UTF-8", at)
+	}
+	return value
+}
+
+// required returns a setting, which must not be empty.
+func (d *decoder) required(n *yaml.Node, at string) string { return d.nonEmpty(n, at, d.setting) }
+
+// settings returns a list of them.
+func (d *decoder) settings(n *yaml.Node, at string) (values []string) {
+	d.sequence(n, at, func(n *yaml.Node, at string) { values = append(values, d.required(n, at)) })
+	return values
+}
+
+// nonEmpty returns a single value, which must not be empty.
+func (d *decoder) nonEmpty(n *yaml.Node, at string, read func(*yaml.Node, string) string) string {
+	before := len(d.problems)
+	value := read(n, at)
 	if strings.TrimSpace(value) == "" && len(d.problems) == before {
 		d.problem(n, "%s is empty", at)
 	}
@@ -135,14 +161,14 @@ func (d *decoder) nonEmpty(n *yaml.Node, at string) string {
 // scalars returns the values of a list.
 func (d *decoder) scalars(n *yaml.Node, at string) (values []string) {
 	d.sequence(n, at, func(n *yaml.Node, at string) {
-		values = append(values, d.nonEmpty(n, at))
+		values = append(values, d.nonEmpty(n, at, d.scalar))
 	})
 	return values
 }
 
 // duration returns a duration such as 5s, which must be at least a millisecond.
 func (d *decoder) duration(n *yaml.Node, at string) time.Duration {
-	value, err := time.ParseDuration(d.scalar(n, at))
+	value, err := time.ParseDuration(d.setting(n, at))
 	if err != nil || value < time.Millisecond {
 		d.problem(n, "%s: %q: want a duration of 1ms or more, such as 5s", at, n.Value)
 	}
@@ -151,7 +177,7 @@ func (d *decoder) duration(n *yaml.Node, at string) time.Duration {
 
 // uniqueName returns a name, which must not be in names yet.
 func (d *decoder) uniqueName(n *yaml.Node, at string, names map[string]bool, kind string) string {
-	name := d.scalar(n, at)
+	name := d.text(n, at)
 	d.unique(n, at, name, names, kind)
 	return name
 }

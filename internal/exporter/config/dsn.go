@@ -1,40 +1,64 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"net/url"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
-// parseDSN reads a connection string. It also returns the keys that it ignores, but that the user may expect to have an
-// effect. Its errors contain no part of a password, even if a password is not quoted.
-func parseDSN(dsn string) (config *pgx.ConnConfig, ignored []string, err error) {
-	if err := rejectMisparsed(dsn); err != nil {
-		return nil, nil, err
+// parsed is a connection string that was read.
+type parsed struct {
+	config   *pgx.ConnConfig
+	ignored  []string // keys that have no effect, but that the user may expect to have one
+	warnings []string
+}
+
+// parseDSN reads a connection string. Its errors contain no part of a password, even if a password is not quoted.
+func parseDSN(dsn string) (p parsed, err error) {
+	if err := cmp.Or(rejectMisparsed(dsn), rejectAmbiguous(dsn)); err != nil {
+		return parsed{}, err
 	}
-	config, err = pgx.ParseConfig(dsn)
+	marked, err := checkDriverFiles(writtenPairs(dsn))
 	if err != nil {
-		return nil, nil, errors.New(describeParseError(err, writtenKeys(dsn)))
+		return parsed{}, err
 	}
-	if containsPassword(config) {
-		return nil, nil, errors.New("malformed connection string: a value contains the password: " +
-			"put spaces between the keys, or in a URL ? and &")
+	if p.config, err = pgx.ParseConfig(dsn); err != nil {
+		return parsed{}, errors.Join(errors.New(describeParseError(err, writtenKeys(dsn))), errors.Join(marked...))
 	}
-	config.RuntimeParams, ignored, err = applyRules(config.RuntimeParams, writtenKeys(dsn))
-	return config, ignored, err
+	if containsPassword(p.config) {
+		return parsed{}, malformed("a value contains the password: put spaces between the keys, or in a URL ? and &")
+	}
+	unused, err := applyVariables(p.config)
+	if err := cmp.Or(rejectImplausible(p.config), err); err != nil {
+		return parsed{}, err
+	}
+	applyRole(p.config)
+	if p.config.RuntimeParams, p.ignored, err = applyRules(p.config.RuntimeParams, writtenKeys(dsn)); err != nil {
+		return parsed{}, err
+	}
+	for _, name := range unused {
+		p.warnings = append(p.warnings, name+" has no effect")
+	}
+	for _, mark := range marked {
+		p.warnings = append(p.warnings, mark.Error())
+	}
+	return p, nil
 }
 
 var (
 	// optionSetting matches a setting in the value of options, such as "-c work_mem=1MB" or "--work-mem=1MB".
 	optionSetting = regexp.MustCompile(`(?s)(?:^|\s)(?:-c\s*|--)([\w.-]+)=(?:\\.|[^\s\\])*`)
 	// keyword matches a pair of a connection string that is not a URL.
-	keyword = regexp.MustCompile(`(?s)([^=\s\v]+)[\s\v]*=[\s\v]*(?:'(?:[^'\\]|\\.)*'|(?:[^\s\v\\]|\\.)*)`)
+	keyword = regexp.MustCompile(`(?s)([^=\s\v]+)[\s\v]*=[\s\v]*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\v\\]|\\.)*))`)
+	escaped = regexp.MustCompile(`(?s)\\(.)`)
 )
 
 // withoutSettings removes PostgreSQL's settings from the value of options. What remains can be for a proxy: Neon, for
@@ -53,20 +77,32 @@ func isURL(dsn string) bool {
 	return strings.HasPrefix(dsn, "postgres://") || strings.HasPrefix(dsn, "postgresql://")
 }
 
-// writtenKeys returns the keys in a valid connection string, in their order.
-func writtenKeys(dsn string) (keys []string) {
+func unescape(value string) string { return escaped.ReplaceAllString(value, "$1") }
+
+type pair struct{ key, value string }
+
+// writtenPairs returns the keys and values in a valid connection string, in their order.
+func writtenPairs(dsn string) (pairs []pair) {
 	if !isURL(dsn) {
-		for _, pair := range keyword.FindAllStringSubmatch(dsn, -1) {
-			keys = append(keys, pair[1])
+		for _, found := range keyword.FindAllStringSubmatch(dsn, -1) {
+			pairs = append(pairs, pair{found[1], unescape(found[2] + found[3])})
 		}
-		return keys
+		return pairs
 	}
 	_, query, _ := strings.Cut(dsn[strings.Index(dsn, "@")+1:], "?") // a ? before the @ is a part of the password
-	for pair := range strings.SplitSeq(query, "&") {
-		key, _, _ := strings.Cut(pair, "=")
+	for text := range strings.SplitSeq(query, "&") {
+		key, value, _ := strings.Cut(text, "=")
 		if key, err := url.PathUnescape(strings.TrimSpace(key)); err == nil {
-			keys = append(keys, key)
+			value, _ = url.PathUnescape(strings.TrimSpace(value))
+			pairs = append(pairs, pair{key, value})
 		}
+	}
+	return pairs
+}
+
+func writtenKeys(dsn string) (keys []string) {
+	for _, p := range writtenPairs(dsn) {
+		keys = append(keys, p.key)
 	}
 	return keys
 }
@@ -116,7 +152,7 @@ func describeParseError(err error, written []string) string {
 	} {
 		switch {
 		case !strings.Contains(err.Error(), value.phrase):
-		case os.Getenv(value.variable) != "" && !slices.Contains(written, value.key):
+		case input.Variable(value.variable) != "" && !slices.Contains(written, value.key):
 			return "invalid " + value.variable
 		default:
 			return "malformed connection string: invalid " + value.key

@@ -87,11 +87,11 @@ func TestUnsupportedKeysAreRefusedByName(t *testing.T) {
 		}
 	}
 	t.Setenv("PGREQUIREPEER", "postgres")
-	_, err := (config.Source{DSN: "host=h"}).ConnConfig()
+	_, err := (config.Source{DSN: "host=/sockets"}).ConnConfig()
 	if err == nil || !strings.Contains(err.Error(), "PGREQUIREPEER is not supported") {
 		t.Errorf("PGREQUIREPEER: %v", err)
 	}
-	if _, err := (config.Source{DSN: "host=h requirepeer=''"}).ConnConfig(); err != nil {
+	if _, err := (config.Source{DSN: "host=/sockets requirepeer=''"}).ConnConfig(); err != nil {
 		t.Errorf("the connection string does not override PGREQUIREPEER: %v", err)
 	}
 }

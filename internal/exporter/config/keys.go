@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -75,6 +74,9 @@ func isSetting(key string) bool {
 	})
 }
 
+// settingName does not match a part of a URL.
+var settingName = regexp.MustCompile(`^[\pL_][\pL\d_$.\[\]-]*$`)
+
 // ruleFor returns the rule for a key. Its effect is empty if the key is unknown.
 func ruleFor(key string) keyRule {
 	for _, rule := range keyRules() {
@@ -83,7 +85,7 @@ func ruleFor(key string) keyRule {
 		}
 	}
 	isExtensionSetting := strings.Contains(key, ".")
-	if strings.HasPrefix(key, "pool") || isSetting(key) || isExtensionSetting {
+	if settingName.MatchString(key) && (strings.HasPrefix(key, "pool") || isSetting(key) || isExtensionSetting) {
 		return keyRule{effect: ignored}
 	}
 	return keyRule{}
@@ -92,12 +94,13 @@ func ruleFor(key string) keyRule {
 // applyRules returns the parameters to send to the server, and the keys to warn about. params has all keys that pgx
 // does not use itself. written has the keys of the connection string in their order.
 func applyRules(params map[string]string, written []string) (toSend map[string]string, toWarn []string, err error) {
-	if err := checkVariables(params); err != nil {
-		return nil, nil, err
+	position := make(map[string]int)
+	for i, key := range slices.Backward(written) {
+		position[key] = i + 1
 	}
 	toSend = make(map[string]string)
 	for _, key := range slices.SortedFunc(maps.Keys(params), func(a, b string) int {
-		return cmp.Or(cmp.Compare(slices.Index(written, a), slices.Index(written, b)), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(position[a], position[b]), cmp.Compare(a, b))
 	}) {
 		switch rule := ruleFor(key); rule.effect {
 		case sent:
@@ -117,22 +120,6 @@ func applyRules(params map[string]string, written []string) (toSend map[string]s
 	toSend["options"] = withoutSettings(toSend["options"])
 	maps.DeleteFunc(toSend, func(key, value string) bool { return key == "fallback_application_name" || value == "" })
 	return toSend, toWarn, nil
-}
-
-// checkVariables checks the variables of libpq that pgx does not read, and that can ask for more security.
-func checkVariables(params map[string]string) error {
-	for _, key := range []string{
-		"gssencmode", "hostaddr", "requirepeer", "requiressl", "ssl_min_protocol_version", "sslcrl", "sslcrldir",
-	} {
-		if _, overridden := params[key]; overridden {
-			continue
-		}
-		variable := "PG" + strings.ToUpper(strings.ReplaceAll(key, "_", ""))
-		if err := ruleFor(key).check(variable, os.Getenv(variable)); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // check returns an error unless the value of a refused key is harmless.

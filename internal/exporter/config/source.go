@@ -4,12 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
 // The environment variables that select a database and a lock.
@@ -41,20 +42,19 @@ type File struct {
 
 // FromEnvironment returns the source that the environment selects. It also reads the source, to find mistakes early.
 func FromEnvironment() (Source, error) {
-	trimmed := func(variable string) string { return strings.TrimSpace(os.Getenv(variable)) }
-	s := Source{PasswordFile: File{passwordFileVariable, trimmed(passwordFileVariable)}}
-	if command := trimmed(commandVariable); command != "" {
+	s := Source{PasswordFile: File{passwordFileVariable, input.Variable(passwordFileVariable)}}
+	if command := commandFromEnvironment(); command != "" {
 		s.PasswordCommand = Command{commandVariable, []string{"sh", "-c", command}}
 	}
 	switch {
-	case trimmed(dsnVariable) != "":
-		s.Origin, s.DSN = dsnVariable, trimmed(dsnVariable)
-	case trimmed(dsnFileVariable) != "":
-		s.Origin, s.DSNFile = dsnFileVariable, File{dsnFileVariable, trimmed(dsnFileVariable)}
-	case trimmed(fallbackVariable) != "":
-		s.Origin, s.DSN = fallbackVariable, trimmed(fallbackVariable)
+	case input.Variable(dsnVariable) != "":
+		s.Origin, s.DSN = dsnVariable, input.Variable(dsnVariable)
+	case input.Variable(dsnFileVariable) != "":
+		s.Origin, s.DSNFile = dsnFileVariable, File{dsnFileVariable, input.Variable(dsnFileVariable)}
+	case input.Variable(fallbackVariable) != "":
+		s.Origin, s.DSN = fallbackVariable, input.Variable(fallbackVariable)
 	case hasLibpqVariable():
-		s.Origin = "the PG* variables"
+		s.Origin, s.DSN = "the PG* variables", libpqDSN()
 	default:
 		return Source{}, fmt.Errorf("no database given: "+
 			"set %s, %s, %s, or libpq's PGHOST, PGDATABASE and PGUSER, or --config.file",
@@ -68,8 +68,8 @@ func FromEnvironment() (Source, error) {
 // selects the database instead: the name of a variable, or the content of the file.
 func ignoredVariables(used string, others ...string) (ignored []string) {
 	for _, name := range append(others, dsnVariable, dsnFileVariable, fallbackVariable) {
-		value := os.Getenv(name)
-		if strings.TrimSpace(value) != "" && value != os.Getenv(used) && !strings.Contains(used, name) {
+		value := input.Variable(name)
+		if value != "" && value != input.Variable(used) && !strings.Contains(used, name) {
 			ignored = append(ignored, name)
 		}
 	}
@@ -78,8 +78,8 @@ func ignoredVariables(used string, others ...string) (ignored []string) {
 
 // hasLibpqVariable reports whether one of libpq's variables selects a database.
 func hasLibpqVariable() bool {
-	for _, name := range []string{"PGHOST", "PGPORT", "PGDATABASE", "PGUSER", "PGSERVICE"} {
-		if os.Getenv(name) != "" {
+	for _, name := range []string{"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGUSER", "PGSERVICE"} {
+		if input.Variable(name) != "" {
 			return true
 		}
 	}
@@ -89,47 +89,59 @@ func hasLibpqVariable() bool {
 // ConnConfig reads the connection string and the password. Its errors contain neither. It does not run the password
 // command, see [Source.Connector].
 func (s Source) ConnConfig() (*pgx.ConnConfig, error) {
-	config, _, err := s.parse()
-	return config, err
+	p, err := s.parse()
+	return p.config, err
 }
 
 // IgnoredKeys returns the keys of the connection string that have no effect, but that the user may expect to have one.
 func (s Source) IgnoredKeys() []string {
-	_, ignored, _ := s.parse()
-	return ignored
+	p, _ := s.parse()
+	return p.ignored
 }
 
-func (s Source) parse() (config *pgx.ConnConfig, ignored []string, err error) {
+// Warnings describes what else may not work as the user expects. It contains no secret.
+func (s Source) Warnings() []string {
+	p, err := s.parse()
+	if err == nil && input.Clean(p.config.Password) != p.config.Password {
+		return append(p.warnings, "the quotes or the white space around the password count as a part of it")
+	}
+	return p.warnings
+}
+
+func (s Source) parse() (p parsed, err error) {
 	dsn := s.DSN
 	if s.DSNFile.Path != "" {
 		if dsn, err = s.DSNFile.read(); err != nil {
-			return nil, nil, err
+			return parsed{}, err
 		}
-		if strings.TrimSpace(dsn) == "" {
-			return nil, nil, fmt.Errorf("%s: the file is empty", s.Origin)
+		if cleanDSN(dsn) == "" {
+			return parsed{}, fmt.Errorf("%s: the file is empty", s.Origin)
 		}
 	}
-	config, ignored, err = parseDSN(strings.TrimSpace(dsn))
+	if dsn != "" && cleanDSN(dsn) == "" {
+		return parsed{}, fmt.Errorf("%s: the connection string is empty", s.Origin)
+	}
+	p, err = parseDSN(cleanDSN(dsn))
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", s.Origin, err)
+		return parsed{}, fmt.Errorf("%s: %w", s.Origin, err)
 	}
 	if s.PasswordCommand.Args != nil {
 		if s.PasswordFile.Path != "" {
-			return nil, nil, fmt.Errorf("%s: set a password file or a command, not both", s.PasswordCommand.Origin)
+			return parsed{}, fmt.Errorf("%s: set a password file or a command, not both", s.PasswordCommand.Origin)
 		}
 		if _, err := exec.LookPath(s.PasswordCommand.Args[0]); err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", s.PasswordCommand.Origin, errors.Unwrap(err)) // its name may be a secret
+			return parsed{}, fmt.Errorf("%s: %w", s.PasswordCommand.Origin, errors.Unwrap(err)) // its name may be a secret
 		}
 	}
 	if s.PasswordFile.Path != "" {
 		content, err := s.PasswordFile.read()
 		if err != nil {
-			return nil, nil, err
+			return parsed{}, err
 		}
 		// Other white space can be a part of the password.
-		config.Password = strings.TrimSuffix(strings.TrimSuffix(content, "\n"), "\r")
+		p.config.Password = strings.TrimSuffix(strings.TrimSuffix(content, "\n"), "\r")
 	}
-	return config, ignored, nil
+	return p, nil
 }
 
 // withoutLineNumbers removes the line numbers from the origins. A target that only moved within the file is then equal
@@ -149,17 +161,22 @@ func (s Source) withoutLineNumbers(path string) Source {
 	return s
 }
 
-// read returns the content of the file. Its error contains the name only if that is clearly a path. By mistake, it
-// could be the secret itself.
+// read returns the text of the file.
 func (f File) read() (string, error) {
-	content, err := os.ReadFile(f.Path)
-	if err == nil {
-		return string(content), nil
+	content, err := input.ReadFile(f.Path, input.MaxSecret)
+	if err != nil {
+		return "", f.describe(err)
 	}
+	return content, nil
+}
+
+// describe returns an error that contains the name of the file only if that is clearly a path. By mistake, it could be
+// the secret itself.
+func (f File) describe(err error) error {
 	var pathErr *fs.PathError
 	if errors.As(err, &pathErr) && (!filepath.IsAbs(f.Path) || strings.ContainsAny(f.Path, "=@:")) {
-		return "", fmt.Errorf("%s: cannot read the file (its name is hidden, because it may be a secret): %w", f.Origin,
+		return fmt.Errorf("%s: cannot read the file (its name is hidden, because it may be a secret): %w", f.Origin,
 			pathErr.Err)
 	}
-	return "", fmt.Errorf("%s: %w", f.Origin, err)
+	return fmt.Errorf("%s: %w", f.Origin, err)
 }

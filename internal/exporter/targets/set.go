@@ -113,6 +113,10 @@ func (s *Set) load(ctx context.Context) error {
 			s.logger.WarnContext(ctx, "ignoring keys of the connection string",
 				slog.String("target", r.target.Name), slog.String("keys", strings.Join(keys, ", ")))
 		}
+		for _, warning := range r.target.Source.Warnings() {
+			s.logger.WarnContext(ctx, "check the settings of the connection",
+				slog.String("target", r.target.Name), slog.String("reason", warning))
+		}
 		go r.run()
 	}
 	return nil

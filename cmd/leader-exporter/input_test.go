@@ -1,0 +1,85 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+)
+
+func TestEnvironmentAsDockerPassesItSelectsTheDatabase(t *testing.T) {
+	db := pgtest.Database(t)
+	hold(t, db.DSN)
+	type variables = map[string]string
+	for name, set := range map[string]variables{
+		"URL":              {"LEADER_EXPORTER_DSN": db.DSN + "&schema=public"},
+		"libpq":            {"PGDATABASE": db.Name},
+		"address":          {"PGDATABASE": db.Name, "PGHOSTADDR": "127.0.0.1", "PGHOST": ""},
+		"address and name": {"PGDATABASE": db.Name, "PGHOSTADDR": "127.0.0.1", "PGHOST": "db.invalid"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, each := range []variables{{
+				"PGHOST": "127.0.0.1", "PGPORT": fmt.Sprint(db.Server.Port()), "PGUSER": "postgres",
+				"LEADER_EXPORTER_CHECK_INTERVAL": "none", "LEADER_EXPORTER_KEY": "plxs/1", "LEADER_EXPORTER_POLL_TIMEOUT": "30s",
+			}, set} {
+				for name, value := range each {
+					t.Setenv(name, `"`+value+"\"\r")
+				}
+			}
+			var out strings.Builder
+			if code := run(t.Context(), []string{"check"}, &out, &out); code != exitOK {
+				t.Errorf("exit code %d:\n%s", code, &out)
+			}
+		})
+	}
+}
+
+// The role applies if it shows more than the login. It never stays on a session of a pooler.
+func TestRoleOfTheConnectionStringShowsTheHolder(t *testing.T) {
+	db := pgtest.Database(t)
+	named := strings.NewReplacer("$", db.Name).Replace // roles belong to the whole server
+	if _, err := hold(t, db.DSN).Exec(t.Context(), named(`CREATE ROLE "$ Stats" IN ROLE pg_read_all_stats;
+		CREATE ROLE $_owner; CREATE ROLE $_plain LOGIN NOINHERIT IN ROLE "$ Stats";
+		CREATE ROLE $_monitor LOGIN IN ROLE pg_read_all_stats, $_owner`)); err != nil {
+		t.Fatal(err)
+	}
+	bouncer, err := pgbouncer.Start(t.Context(), pgbouncer.Options{
+		Server: db.Server, Mode: "transaction", PoolSize: 1, Users: []string{named("$_plain")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = bouncer.Close() }()
+	t.Setenv("LEADER_EXPORTER_CHECK_INTERVAL", "none")
+	for dsn, shows := range map[string]bool{
+		db.DSN + "&user=$_plain":                                  false,
+		db.DSN + "&user=$_plain&role=$%20Stats":                   true,
+		db.DSN + "&user=$_plain&options=-c%20role%3D$%5C%20Stats": true,
+		db.DSN + "&user=$_plain&role=pg_monitor":                  false, // not granted
+		db.DSN + "&user=$_monitor&role=$_owner":                   true,
+		bouncer.DSN(db.Name) + "&user=$_plain&role=$%20Stats":     false,
+	} {
+		t.Setenv("LEADER_EXPORTER_DSN", named(dsn))
+		var out strings.Builder
+		code := run(t.Context(), []string{"check"}, &out, &out)
+		if code != exitOK || strings.Contains(out.String(), "127.0.0.1") != shows {
+			t.Errorf("%s: exit code %d, want the holder's address: %v\n%s", dsn, code, shows, &out)
+		}
+	}
+}
+
+func TestTargetCanHaveTheLabelElection(t *testing.T) {
+	db := pgtest.Database(t)
+	e := startExporter(t, "--config.file="+string(newTestFile(t, fmt.Sprintf(`
+targets:
+  - {name: a, dsn: '%s', labels: {election: eu, zone: z}, locks: [{name: jobs/mail, key: 1}]}
+  - {name: b, dsn: '%[1]s', locks: [{election: billing}]}
+`, db.DSN))))
+	e.awaitMetrics(t, []string{
+		`leader_lock_up{election="eu",target="a",zone="z"} 1`,
+		`leader_lock_held{.*,election="eu",lock="jobs/mail",target="a",zone="z"} 0`,
+		`leader_lock_held{.*,election="billing",lock="background-leader",target="b",zone=""} 0`,
+	})
+}

@@ -1,0 +1,66 @@
+package config
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/internal/input"
+)
+
+// CheckPrometheusFile checks a YAML file before a library of Prometheus reads it: its syntax, its limits, and the files
+// that it names. It leaves the keys, pipes and missing files to the library.
+func CheckPrometheusFile(path string) error {
+	if !input.CanReread(path) {
+		return nil
+	}
+	text, err := input.ReadFile(path, input.MaxFile)
+	if err != nil {
+		return errors.Unwrap(err) // the caller names the file
+	}
+	documents, err := parseYAML(text)
+	if len(documents) == 0 { // the libraries read only the first one
+		return err
+	}
+	return checkNamedFiles(documents[0], "", filepath.Dir(path))
+}
+
+// checkNamedFiles checks the files that the value of a key names. Their paths are relative to the folder.
+func checkNamedFiles(n *yaml.Node, key, folder string) error {
+	n = resolve(n)
+	if n.Kind == yaml.ScalarNode && (strings.HasSuffix(key, "_file") || key == "files") {
+		if filepath.IsAbs(n.Value) {
+			folder = ""
+		}
+		return input.CheckFile(filepath.Join(folder, n.Value))
+	}
+	for i, child := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 0 {
+			key = child.Value
+		} else if err := checkNamedFiles(child, key, folder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDriverFiles checks the files that pgx reads for a connection string. It returns byte order marks separately,
+// because pgx may not need the line that they spoil.
+func checkDriverFiles(written []pair) (marked []error, err error) {
+	for _, key := range []string{"passfile", "servicefile", "sslcert", "sslkey", "sslrootcert"} {
+		file := File{variableOf(key), input.Variable(variableOf(key))}
+		for _, p := range written {
+			if p.key == key {
+				file = File{key, p.value}
+			}
+		}
+		if err := input.CheckFile(file.Path); errors.Is(err, input.ErrByteOrderMark) {
+			marked = append(marked, file.describe(err))
+		} else if err != nil {
+			return nil, file.describe(err)
+		}
+	}
+	return marked, nil
+}
