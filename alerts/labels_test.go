@@ -11,17 +11,17 @@ import (
 // The rules for such a label are those for any other one, except that their own label has another name.
 func TestOwnLabelsGiveWayToGroupBy(t *testing.T) {
 	t.Parallel()
+	const labels = "ago|handover|kind|witness|rule_set"
 	prose := regexp.MustCompile(`(?m)(#|description:|summary:).*$|^ +\w+: ("?\w+"?)$`)
 	for _, format := range []alerts.Format{alerts.FormatPrometheus, alerts.FormatGrafana} {
-		for _, label := range []string{"ago", "handover", "kind", "witness", "rule_set"} {
-			rulesBy := func(label string) string {
-				p := alerts.Params{GroupBy: []string{label}, Lock: "other", Format: format, DataSourceUID: "uid"}
-				return prose.ReplaceAllString(mustRules(t, p), "")
-			}
-			want := regexp.MustCompile(`\b`+label+`([=,)"])`).ReplaceAllString(rulesBy("cluster"), "exported_"+label+"$1")
-			if rulesBy(label) != strings.ReplaceAll(want, "cluster", label) {
-				t.Errorf("%s: the rules for the label %s differ from those for another one", format, label)
-			}
+		rulesBy := func(labels string) string {
+			p := alerts.Params{GroupBy: strings.Split(labels, "|"), Lock: "other", Format: format, DataSourceUID: "uid"}
+			return prose.ReplaceAllString(mustRules(t, p), "")
+		}
+		others := rulesBy("my_" + strings.ReplaceAll(labels, "|", "|my_"))
+		want := regexp.MustCompile(`\b(`+labels+`)[=,)"]`).ReplaceAllString(others, "exported_$0")
+		if rulesBy(labels) != strings.ReplaceAll(want, "my_", "") {
+			t.Errorf("%s: the rules for these labels differ from those for others", format)
 		}
 	}
 }
