@@ -132,11 +132,11 @@ func (s statements) guards(held *session) termctx.Term {
 		time.UnixMicro(held.started).UTC().Format(layout), refusal(otherServer), held.database, refusal(otherDatabase))
 	goesOn := ` WHEN ` + share(s.leaderKey.Term(held.number)) + ` THEN ` + refusal(replaced)
 	mark := ` WHEN NOT ` + share(s.leaderKey.Term(uint64(marker(held.number)))) + ` THEN NULL` + goesOn + ` END`
-	guard := place + goesOn + ` WHEN NOT ` + share(s.leaderKey.Barrier()) + ` THEN ` + refusal(replaced) + goesOn
+	guard := ` WHEN NOT ` + share(s.leaderKey.Barrier()) + ` THEN ` + refusal(replaced) + goesOn
 	return termctx.Term{
-		Number: held.number, Guard: guard + ` END`, Mark: place + mark, BeginAndMark: `begin; SELECT CASE` + mark,
-		LastGuard: fmt.Sprintf(`%s ELSE pg_catalog.set_config('idle_in_transaction_session_timeout', '%d', true) END`,
-			guard, s.orphanBound),
+		Number: held.number, Guard: place + goesOn + guard + ` END`, Mark: place + mark,
+		LastGuard: `SELECT CASE` + guard +
+			fmt.Sprintf(` ELSE pg_catalog.set_config('idle_in_transaction_session_timeout', '%d', true) END`, s.orphanBound),
 	}
 }
 

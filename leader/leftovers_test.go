@@ -89,7 +89,7 @@ func TestPostgresSuccessorEndsWhatBeginFuncLeftOpen(t *testing.T) {
 			return tx.SendBatch(ctx, &pgx.Batch{QueuedQueries: []*pgx.QueuedQuery{{SQL: updateRow}}}).Close()
 		},
 	} {
-		for _, options := range []pgx.TxOptions{{}, {IsoLevel: pgx.RepeatableRead}} {
+		for _, options := range []pgx.TxOptions{{}, {BeginQuery: "start transaction"}} {
 			first := newReplica(t, pool, maxWait).run(t)
 			term := termOf(t, first)
 			thaw := freeze(t, func(fn func(pgx.Tx) error) error { return leader.BeginTxFunc(term, pool, options, fn) }, work)

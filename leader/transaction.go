@@ -90,22 +90,17 @@ func transact(ctx context.Context, t *termctx.Term, db beginner, options pgx.TxO
 	tx := &guardtx.Marked{Statement: t.Mark}
 	var err, errMark error
 	tx.Send = func() { errMark = guardWith(ctx, tx.Tx, t.Mark) }
-	if conn, ok := db.(*pgxpool.Conn); ok && options == (pgx.TxOptions{}) { // saves a round trip
-		tx.Tx, err = conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: t.BeginAndMark})
-		if tx.IsMarked = err == nil; isServerError(err) { // the whole mark tells why
-			if tx.Tx, err = conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: "rollback; begin"}); err == nil {
-				tx.Mark()
-			}
-		}
-	} else {
-		tx.Tx, err = db.BeginTx(ctx, options)
-	}
-	if err != nil {
+	if conn, ok := db.(*pgxpool.Conn); ok && options.BeginQuery == "" { // saves a round trip
+		errMark = tx.BeginOn(ctx, conn, options)
+		errMark = cmp.Or(refused(t, errMark), errMark)
+	} else if tx.Tx, err = db.BeginTx(ctx, options); err != nil {
 		return err
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 	if errMark == nil {
-		err = fn(tx)
+		if err = fn(tx); err == nil {
+			tx.Mark() // it checks the server and the database, which the last guard does not
+		}
 	}
 	if err = cmp.Or(errMark, refused(t, tx.Err), err); err == nil {
 		err = guardWith(ctx, tx.Tx, t.LastGuard)

@@ -142,8 +142,9 @@ func TestPostgresTransactionHasTheSettingsOfTheApplication(t *testing.T) {
 	term := termOf(t, newReplica(t, db.Pool(t), maxWait).run(t))
 	pool := db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = 1 })
 	for statement, options := range map[string]pgx.TxOptions{
-		"SELECT 1":  {IsoLevel: pgx.Serializable},
-		"LOCK work": {BeginQuery: "begin isolation level serializable"},
+		"SELECT 1":                   {IsoLevel: pgx.Serializable},
+		"SET LOCAL lock_timeout = 0": {IsoLevel: pgx.Serializable},
+		"LOCK work":                  {BeginQuery: "begin isolation level serializable"},
 		"SET TRANSACTION ISOLATION LEVEL SERIALIZABLE": {},
 	} {
 		var got string

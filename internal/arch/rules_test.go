@@ -70,6 +70,7 @@ func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
 		some      []string // ids that they state
 	}{
 		{[]string{"docs/leader.md", "docs/maintainers/elector.md"}, "RL", []string{"leader"}, []string{"R1", "L1"}},
+		{[]string{"docs/schedule.md"}, "S", []string{"schedule"}, []string{"S1"}},
 		{
 			[]string{"docs/loops.md", "docs/maintainers/loops.md"},
 			"WTL",

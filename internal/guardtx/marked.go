@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 const space = `(?:\s|--[^\n]*(?:\n|$)|/\*(?:[^*]|\*+[^*/])*\*+/)*`
@@ -25,14 +26,24 @@ type Marked struct {
 	pgx.Tx
 	Statement string // the mark
 	Send      func() // runs Statement on Tx
-	IsMarked  bool   // a mark was sent with a plain BEGIN
+	isMarked  bool   // the mark was sent with BEGIN
 	Err       error  // of a message that had the mark after statements of the application
 	isWorking bool
 }
 
+// BeginOn sends BEGIN and the mark in one round trip. It sets Tx, which needs a rollback after an error too.
+func (m *Marked) BeginOn(ctx context.Context, conn *pgxpool.Conn, options pgx.TxOptions) error {
+	var batch pgx.Batch
+	batch.BeginTx(options)
+	batch.Queue(m.Statement)
+	results := conn.SendBatch(ctx, &batch)
+	m.Tx, m.isMarked = results.Tx(), true
+	return results.Close()
+}
+
 // Mark sends the mark unless the transaction has it, and returns the transaction.
 func (m *Marked) Mark() pgx.Tx {
-	if !m.isWorking && !m.IsMarked {
+	if !m.isWorking && !m.isMarked {
 		m.Send()
 	}
 	m.isWorking = true
@@ -44,9 +55,9 @@ func (m *Marked) Exec(ctx context.Context, sql string, args ...any) (pgconn.Comm
 	if m.isWorking || !needsNoSnapshot.MatchString(sql) {
 		return m.Mark().Exec(ctx, sql, args...)
 	}
-	if m.IsMarked { // nothing else has happened yet
-		m.IsMarked = false
-		if tag, err := m.Tx.Exec(ctx, "rollback; begin"); err != nil {
+	if m.isMarked { // nothing else has happened yet
+		m.isMarked = false
+		if tag, err := m.Tx.Exec(ctx, "rollback and chain"); err != nil {
 			return tag, err
 		}
 	}

@@ -20,12 +20,10 @@ type Term struct {
 	// Guard is the statement that fails in a transaction that must not commit. Without one, a guarded transaction is
 	// refused only when its context has ended.
 	Guard string
-	// LastGuard is Guard for a transaction that commits next. It also limits how long the server waits for that.
+	// LastGuard is Guard for a marked transaction that commits next. It limits how long the server waits for that.
 	LastGuard string
 	// Mark fails as Guard does. It lets the next leader find the transaction, but does not delay that leader.
 	Mark string
-	// BeginAndMark is BEGIN and a Mark that is quick to parse, because it does not tell why it fails.
-	BeginAndMark string
 	// Grace is how long a transaction waits for its server after a failure, or after its context has ended.
 	Grace time.Duration
 	// Refused is called for each transaction that the server refuses. isOver says that the term has ended there.

@@ -47,10 +47,11 @@ func (sess *session) transactionStatementLocked(sql string) (result []pgproto3.B
 		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte(tag)}}, true
 	}
 	switch {
-	case strings.HasPrefix(sql, "begin"), sql == "rollback; begin":
+	case strings.HasPrefix(sql, "begin"), sql == "rollback and chain":
 		sess.transaction = &transaction{}
-		if mark, ok := strings.CutPrefix(sql, "begin; "); ok && isGuard.MatchString(mark) {
-			return sess.guardLocked(mark), true
+		if _, mark, _ := strings.Cut(sql, ";"); isGuard.MatchString(mark) {
+			result, _ = complete("BEGIN")
+			return append(result, sess.guardLocked(mark)...), true
 		}
 		return complete("BEGIN")
 	case sess.transaction == nil:
