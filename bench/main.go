@@ -75,6 +75,7 @@ func parts() []part {
 		{"scale", measureScale},
 		{"elector", measureElector},
 		{"guard", measureGuard},
+		{"schedule", measureSchedule},
 		{"handover", measureHandover},
 		{"standbys", measureStandbys},
 	}
