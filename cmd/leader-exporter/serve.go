@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"sync"
 	"syscall"
 
@@ -29,9 +28,6 @@ func (p *program) serve(ctx context.Context) int {
 	}
 	if *p.web.WebSystemdSocket && os.Getenv("LISTEN_FDS") == "" {
 		return p.fail("--web.systemd-socket: systemd has passed no socket")
-	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50) // saves memory, and hardly takes CPU time, because the heap is small
 	}
 	p.log.Writer = console.Writer{Writer: p.stderr} // only --log.format=json needs this
 	logger := promslog.New(&p.log)

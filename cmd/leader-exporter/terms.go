@@ -29,7 +29,7 @@ func (o *termsOptions) declare(flags *pflag.FlagSet) {
 	flags.StringVar(&o.url, "url", "http://localhost:18861",
 		"Address of the exporter to ask. With --history.path, terms reads that file instead.")
 	flags.StringVar(&o.httpConfig, "http.config.file", "",
-		"The `file` with basic_auth and tls_config for that exporter, as in Prometheus.")
+		"The `file` with the HTTP client settings for that exporter, as in Prometheus.")
 	flags.StringVar(&o.query.Target, "target", "", "Print only terms on this target.")
 	flags.StringVar(&o.query.Datname, "datname", "", "Print only terms in this database.")
 	flags.StringVar(&o.query.Lock, "lock", "", "Print only terms of this lock.")

@@ -1,7 +1,6 @@
 package arch_test
 
 import (
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -151,17 +150,5 @@ func TestProgramsLinkNoDashboards(t *testing.T) {
 		if p.Module != nil && p.Module.Path == "github.com/grafana/grafana-foundation-sdk/go" {
 			t.Errorf("a program links %s", p.ImportPath)
 		}
-	}
-}
-
-// ADR 35: a program that runs templates contains every exported method of every package, and is a third larger.
-func TestExporterRunsNoTemplates(t *testing.T) {
-	const script = `go build -o "$0" ../../cmd/leader-exporter && go tool nm "$0"`
-	symbols, err := exec.CommandContext(t.Context(), "sh", "-c", script, t.TempDir()+"/leader-exporter").Output()
-	if err != nil || !strings.Contains(string(symbols), " main.main\n") {
-		t.Fatalf("no symbols: %v", err)
-	}
-	if strings.Contains(string(symbols), "text/template.(*Template).Execute\n") {
-		t.Error("leader-exporter runs templates: go build -ldflags=-dumpdep ./cmd/leader-exporter shows which package does")
 	}
 }

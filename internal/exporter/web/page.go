@@ -1,10 +1,11 @@
 package web
 
 import (
+	"bytes"
 	"cmp"
 	"embed"
 	"fmt"
-	"io"
+	"html/template"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -16,8 +17,15 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-//go:embed static
+//go:embed static page.html
 var files embed.FS
+
+func newPageTemplate() *template.Template {
+	return template.Must(template.New("page.html").Funcs(template.FuncMap{
+		"text": deref[string], "number": deref[int], "time": formatTime, "duration": status.Duration, "age": age,
+		"ranges": ranges, "rangeName": rangeName, "termEnd": termEnd, "termDuration": termDuration,
+	}).ParseFS(files, "page.html"))
+}
 
 // staticFiles serves the stylesheet and the script of the status page.
 func staticFiles() http.Handler {
@@ -69,11 +77,15 @@ func (h *handler) statusPage(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err)
 		return
 	}
-	body := h.page(r, span).html()
+	var body bytes.Buffer
+	if err := h.template().Execute(&body, h.page(r, span)); err != nil {
+		writeError(w, http.StatusInternalServerError, err)
+		return
+	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", pagePolicy)
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = io.WriteString(w, body)
+	_, _ = body.WriteTo(w)
 }
 
 func pageRange(raw string) (time.Duration, error) {
@@ -171,4 +183,12 @@ func rangeName(span time.Duration) string {
 		return "1 hour"
 	}
 	return status.Duration(span.Seconds())
+}
+
+// deref returns the value that p points to, or the zero value if p is nil.
+func deref[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
+	}
+	return value
 }

@@ -2,11 +2,13 @@ package web
 
 import (
 	"context"
+	"html/template"
 	"io"
 	"log/slog"
 	"net/http"
 	"net/http/pprof"
 	"runtime"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,12 +39,13 @@ type History interface {
 
 // handler serves the status page and the API.
 type handler struct {
-	cfg Config
+	cfg      Config
+	template func() *template.Template // of the status page
 }
 
 // New returns a handler for the paths in the package comment. Below /api/, the body of each error is a [Problem].
 func New(cfg Config) http.Handler {
-	h := &handler{cfg: cfg}
+	h := &handler{cfg: cfg, template: sync.OnceValue(newPageTemplate)}
 	pages := make(semaphore, 1) // one at a time, so that scrapes get the other processors
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", pages.limit(http.HandlerFunc(h.statusPage)))
@@ -110,17 +113,13 @@ func (s semaphore) limit(next http.Handler) http.Handler {
 	})
 }
 
-// maxPlainTargets is the largest number of targets whose metrics are sent without compression. They have about 50 KB.
-// Compression would take half of the time of a scrape.
-const maxPlainTargets = 10
-
 // newMetricsHandler serves the metrics of the targets and of this process.
 func newMetricsHandler(cfg Config) http.Handler {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(processMetrics()...)
 	registry.MustRegister(
 		cfg.Metrics,
-		collectors.NewGoCollector(collectors.WithGoCollectorMemStatsMetricsDisabled()),
+		collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		versioncollector.NewCollector("leader_exporter"),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "leader_exporter_history_last_save_successful",
@@ -133,21 +132,11 @@ func newMetricsHandler(cfg Config) http.Handler {
 			return 1
 		}),
 	)
-	options := promhttp.HandlerOpts{
+	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{
 		ErrorLog:          slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelError),
 		ErrorHandling:     promhttp.ContinueOnError,
 		EnableOpenMetrics: true,
 		Registry:          registry,
-	}
-	compressed := promhttp.HandlerFor(registry, options)
-	options.DisableCompression = true
-	plain := promhttp.HandlerFor(registry, options)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if len(cfg.Targets()) > maxPlainTargets {
-			compressed.ServeHTTP(w, r)
-		} else {
-			plain.ServeHTTP(w, r)
-		}
 	})
 }
 

@@ -39,41 +39,35 @@ func newTimeline(periods []status.Period, from, now time.Time) timeline {
 	return timeline{}
 }
 
-// addTimeline writes the picture, its labels and the list of gaps.
-func (m *markup) addTimeline(t timeline) {
-	m.add(`<figure>
-<svg class="timeline" viewBox="0 0 %v 20" preserveAspectRatio="none" role="img" aria-label="Who led since %s">
-<rect class="handover" x="0" y="3" width="100%%" height="14"></rect>
-`, timelineWidth, formatTime(t.From))
-	var gaps []status.Period
+// Width returns the length of the timeline in the units of its picture.
+func (timeline) Width() int { return timelineWidth }
+
+// bar is a period in the picture. Each kind has its own height, so that you can tell them apart without colours.
+type bar struct {
+	Class, Title string
+	X, Width     string
+	Y, Height    int
+}
+
+// Bars returns the bars in the order in which they are drawn.
+func (t timeline) Bars() []bar {
+	var bars, gaps []bar
 	for _, p := range t.Periods {
 		when := formatTime(p.From) + " to " + formatTime(p.To)
 		switch p.Kind {
 		case status.Led:
-			m.addBar(t, p, "term", p.Holder+", "+when)
+			bars = append(bars, t.newBar(p, "term", p.Holder+", "+when))
 		case status.Unseen:
-			m.addBar(t, p, "unknown", "Unknown, "+when)
+			bars = append(bars, t.newBar(p, "unknown", "Unknown, "+when))
 		case status.Gap:
-			gaps = append(gaps, p)
+			gaps = append(gaps, t.newBar(p, "gap", t.describe(p)))
 		case status.Handover: // the background shows it
 		}
 	}
-	for _, gap := range gaps { // last, so that no other bar hides them
-		m.addBar(t, gap, "gap", t.describe(gap))
-	}
-	m.add(`</svg>
-<figcaption><div class="axis"><span>%s, %s ago</span> <span>now</span></div>
-<div class="legend"><span class="term">Leader</span> <span class="gap">Gap: nobody led</span>
-<span class="handover">Handover</span> <span class="unknown">Unknown</span></div></figcaption>
-</figure>
-`, formatTime(t.From), age(t.To, t.From))
-	if len(gaps) > 0 {
-		m.addGaps(t, gaps)
-	}
+	return append(bars, gaps...) // last, so that no other bar hides them
 }
 
-// addBar draws a period. Each kind has its own height, so that you can tell them apart without colours.
-func (m *markup) addBar(t timeline, p status.Period, class, title string) {
+func (t timeline) newBar(p status.Period, class, title string) bar {
 	least, height := 1.0, 14
 	switch p.Kind {
 	case status.Gap:
@@ -83,25 +77,34 @@ func (m *markup) addBar(t timeline, p status.Period, class, title string) {
 	}
 	width := max(t.x(p.To)-t.x(p.From), least)
 	x := min(t.x(p.From), timelineWidth-width)
-	m.add(`<rect class="%s" x="%s" y="%v" width="%s" height="%v"><title>%s</title></rect>`+"\n",
-		class, fmt.Sprintf("%.2f", x), (20-height)/2, fmt.Sprintf("%.2f", width), height, title)
+	return bar{
+		Class: class, Title: title, X: fmt.Sprintf("%.2f", x), Width: fmt.Sprintf("%.2f", width),
+		Y: (20 - height) / 2, Height: height,
+	}
 }
 
 func (t timeline) x(at time.Time) float64 {
 	return timelineWidth * min(1, max(0, float64(at.Sub(t.From))/float64(max(1, t.To.Sub(t.From)))))
 }
 
-// addGaps lists the newest gaps, newest first.
-func (m *markup) addGaps(t timeline, gaps []status.Period) {
-	earlier := max(0, len(gaps)-listedGaps)
-	m.add(`<ul class="gaps">` + "\n")
-	for _, gap := range slices.Backward(gaps[earlier:]) {
-		m.add("<li>%s</li>\n", t.describe(gap))
+// gapList is the list below a timeline.
+type gapList struct {
+	Newest []string // newest first
+	More   int      // number of earlier gaps
+}
+
+// Gaps describes the newest gaps.
+func (t timeline) Gaps() (list gapList) {
+	for _, p := range slices.Backward(t.Periods) {
+		switch {
+		case p.Kind != status.Gap:
+		case len(list.Newest) < listedGaps:
+			list.Newest = append(list.Newest, t.describe(p))
+		default:
+			list.More++
+		}
 	}
-	if earlier > 0 {
-		m.add("<li>And %v more. Point at a gap on the timeline to see its length and cause.</li>\n", earlier)
-	}
-	m.add("</ul>\n")
+	return list
 }
 
 // describe says how long a gap was, and why nobody led.
