@@ -3,10 +3,8 @@ package history
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -54,10 +52,21 @@ func newLine(e *Entry) line {
 
 func parseLine(text []byte) (*Entry, error) {
 	var l line
-	if err := json.Unmarshal(text, &l); err != nil {
+	if err := json.Unmarshal(trim(text), &l); err != nil {
 		return nil, err
 	}
-	key, err := lockkey.Parse(l.Key)
+	if l.Key == "" && (!bytes.Contains(text, []byte(`"datname"`)) || !bytes.Contains(text, []byte(`"last_seen"`))) {
+		return nil, errors.New("JSON of another program")
+	}
+	return l.entry()
+}
+
+// entry returns the term. It has no key if it comes from an early bbolt database, or from the API.
+func (l *line) entry() (_ *Entry, err error) {
+	var key lockkey.Key
+	if l.Key != "" {
+		key, err = lockkey.Parse(l.Key)
+	}
 	if err == nil && l.Start.IsZero() {
 		err = errors.New("no start")
 	}
@@ -75,73 +84,57 @@ func parseLine(text []byte) (*Entry, error) {
 	}}, err
 }
 
-// readFile calls add for each line of a file. It skips damaged lines, and then returns an error. If the first line is
-// damaged, it stops.
-func readFile(path string, add func(*Entry)) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }() // nothing was written
-	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return cmp.Or(err, errors.New("not a regular file"))
-	}
-	reader := bufio.NewReaderSize(f, maxLine)
-	for n := 1; ; n++ {
-		text, readErr := reader.ReadSlice('\n')
-		e, lineErr := parseLine(text)
-		switch {
-		case lineErr == nil:
-			add(e)
-		case errors.Is(readErr, io.EOF) && isTruncated(text):
-			return err
-		case readErr != nil && !errors.Is(readErr, io.EOF) && !errors.Is(readErr, bufio.ErrBufferFull):
-			return readErr
-		case err == nil:
-			err = fmt.Errorf("line %d is not a term of leader-exporter", n)
-		}
-		if readErr != nil || n == 1 && err != nil {
-			return err
-		}
-	}
+// formatLine returns the line of a term. It returns false if readFile would reject that line.
+func formatLine(e *Entry) ([]byte, bool) {
+	text, err := json.Marshal(newLine(e))
+	return append(text, '\n'), err == nil && len(text) < maxLine && !e.Start.IsZero()
 }
 
-// isTruncated reports whether text is the beginning of a line. The last line can be incomplete if the exporter was
-// killed.
-func isTruncated(text []byte) bool {
-	start := []byte(`{"target":"`)
-	return bytes.HasPrefix(text, start) || bytes.HasPrefix(start, text)
+// lines returns a function that writes a line for each entry.
+func lines(entries []*Entry) func(io.Writer) error {
+	return func(w io.Writer) error {
+		buffer := bufio.NewWriter(w)
+		for _, e := range entries {
+			if text, ok := formatLine(e); ok {
+				_, _ = buffer.Write(text) // Flush returns any error
+			}
+		}
+		return buffer.Flush()
+	}
 }
 
 // replaceFile creates or replaces a file. If the exporter is killed meanwhile, the file has either the old or the new
 // content.
-func replaceFile(path string, entries []*Entry) error {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		path = target // replace the file, not the link to it
-	}
+func replaceFile(path string, write func(io.Writer) error) error {
+	path = followLinks(path)
 	temporary := path + ".tmp"
-	err := writeLines(temporary, os.O_CREATE|os.O_TRUNC, entries)
+	err := writeFile(temporary, os.O_CREATE|os.O_TRUNC, write)
 	if err == nil {
 		err = os.Rename(temporary, path)
 	}
 	if err != nil {
 		_ = os.Remove(temporary) // a full disk needs the space
+		return err
 	}
-	return err
+	if folder, err := os.Open(filepath.Dir(path)); err == nil {
+		_, _ = folder.Sync(), folder.Close() // saves the new name; some systems neither can nor need to
+	}
+	return nil
 }
 
-// writeLines appends a line for each entry, and waits until the disk has saved them.
-func writeLines(path string, flag int, entries []*Entry) error {
+// followLinks returns the path of the file itself, because a link to it must stay a link.
+func followLinks(path string) string {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	return path
+}
+
+// writeFile appends to a file, and waits until the disk has saved it.
+func writeFile(path string, flag int, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|flag, 0o600)
 	if err != nil {
 		return err
 	}
-	buffer := bufio.NewWriter(f)
-	for _, e := range entries {
-		text, err := json.Marshal(newLine(e))
-		if err == nil && len(text) < maxLine && !e.Start.IsZero() { // readFile rejects other lines
-			_, _ = buffer.Write(append(text, '\n')) // Flush returns any error
-		}
-	}
-	return errors.Join(buffer.Flush(), f.Sync(), f.Close())
+	return errors.Join(write(f), f.Sync(), f.Close())
 }

@@ -92,7 +92,8 @@ func TestDamagedOrForeignFileIsNotChanged(t *testing.T) {
 		"text":                    {"time,leader\n1,a\n", "line 1 is not a term", nil},
 		"one line of text":        {"time,leader", "line 1 is not a term", nil},
 		"JSON of another program": {`{"key":"42","value":7}` + "\n", "line 1 is not a term", nil},
-		"bbolt":                   {string(bolt) + strings.Repeat("\x00", 1<<17), "line 1 is not a term", nil},
+		"JSON with a start":       {`{"target":"a","start":"2000-01-01T00:00:00Z"}` + "\n", "line 1 is not a term", nil},
+		"bbolt":                   {string(bolt) + strings.Repeat("\x00", 1<<17), "database is damaged", nil},
 		"damaged in the middle": {
 			string(lines[0]) + strings.Replace(string(lines[1]), "{", "\x00", 1) + string(lines[2]),
 			"line 2 is not a term",
@@ -167,18 +168,25 @@ func TestNewExporterTakesOverTheFile(t *testing.T) {
 	})
 }
 
-func TestFullDiskLosesNoTerms(t *testing.T) {
-	path, content := saved(t, ended(1, 2, 1))
+// fileSizeLimit returns functions that set and lift a limit for the size of files.
+func fileSizeLimit(t *testing.T) (limit func(size uint64), lift func()) {
+	t.Helper()
 	var unlimited syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &unlimited); err != nil {
 		t.Fatal(err)
 	}
-	limit := func(size uint64) { // a write that exceeds the limit is incomplete, as on a full disk
+	limit = func(size uint64) { // a write that exceeds the limit is incomplete, as on a full disk
 		if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: size, Max: unlimited.Max}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	defer limit(unlimited.Cur)
+	return limit, func() { limit(unlimited.Cur) }
+}
+
+func TestFullDiskLosesNoTerms(t *testing.T) {
+	path, content := saved(t, ended(1, 2, 1))
+	limit, lift := fileSizeLimit(t)
+	defer lift()
 	synctest.Test(t, func(t *testing.T) {
 		s, logs := openStore(t, path)
 		synctest.Wait()
@@ -201,7 +209,7 @@ func TestFullDiskLosesNoTerms(t *testing.T) {
 		if left, err := filepath.Glob(path + ".tmp"); err != nil || left != nil {
 			t.Errorf("%q takes room on the full disk", left)
 		}
-		limit(unlimited.Cur)
+		lift()
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		same(t, "terms in the file", inFile(t, path), want)

@@ -7,7 +7,9 @@
 // are outdated.
 //
 // Only one exporter at a time can write to a file. It locks another file next to it, whose name ends in .lock. You can
-// read the file at any time.
+// read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
+//
+// The file can also be a bbolt database of the first release. The exporter keeps a copy before it replaces that.
 package history
 
 import (
@@ -15,17 +17,17 @@ import (
 	"context"
 	"log/slog"
 	"math"
-	"os"
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 const (
-	// maxTerms is the maximum number of terms in the history.
+	// maxTerms is the default of Config.MaxTerms.
 	maxTerms = 100_000
 	// loadTimeout limits how long Open waits for the file. Reading maxTerms takes 0.7 s of CPU time, and a container may
 	// have only a tenth of a CPU.
@@ -36,11 +38,13 @@ const (
 
 // Config configures a [Store]. The zero value keeps terms in memory only, without an age limit.
 type Config struct {
-	// Path is the path of the file. If it is empty, terms are kept in memory only. The folder must be writable. A new file
-	// is readable only by its owner.
+	// Path is the path of the file. If it is empty, terms are kept in memory only. A new file is readable only by
+	// its owner.
 	Path string
 	// Retention is how long to keep a term after its end, or after it was last seen. Zero means no limit.
 	Retention time.Duration
+	// MaxTerms is the maximum number of terms. Zero means 100,000, and more than 500,000 are not possible.
+	MaxTerms int
 	// Logger is required if Path is set.
 	Logger *slog.Logger
 }
@@ -52,17 +56,19 @@ type Store struct {
 	stop    context.CancelFunc
 	done    chan struct{} // closed when run returns
 
+	appendsOnly atomic.Bool // the file cannot be replaced
+
 	mu       sync.RWMutex        // guards the fields below; never held during disk access
 	terms    map[lockID][]*Entry // sorted by start; an Entry never changes
 	unsaved  []*Entry            // changes that are not in the file yet
 	lastSeen map[string][]*Entry // open terms of each target, saved every minute
 	err      error               // why changes are not in the file
 
-	// Owned by run.
+	disk        sync.Mutex    // guards the file and the fields below
 	loaded      chan struct{} // closed and set to nil when the file has been read
-	lockFile    *os.File      // open while this exporter has locked the file
-	appendsLeft int           // number of lines that can be appended before the file must be replaced
-	replacedAt  time.Time     // when the file was last replaced
+	lock        fileLock
+	appendsLeft int       // number of lines that can be appended before the file must be replaced
+	replacedAt  time.Time // when the file was last replaced
 }
 
 // Entry is a term with its target.
@@ -86,6 +92,11 @@ func (id ID) compare(other ID) int {
 
 // byID orders terms by start. It returns 0 only for the same term.
 func byID(a, b *Entry) int { return a.ID().compare(b.ID()) }
+
+// outdates reports whether e is the final state of a term, or a later one than other.
+func (e *Entry) outdates(other *Entry) bool {
+	return !e.End.IsZero() || e.LastSeen.After(other.LastSeen)
+}
 
 // lockID identifies a lock in a database of a target.
 type lockID struct{ target, datname, name string }
@@ -112,7 +123,9 @@ func Open(cfg Config) *Store {
 // Read returns a Store with the terms of a file, even if an exporter is writing to it. The Store needs no Close.
 func Read(path string) (*Store, error) {
 	s := &Store{terms: make(map[lockID][]*Entry)}
-	return s, readFile(path, s.merge)
+	terms, err := readFile(path)
+	s.merge(terms)
+	return s, err
 }
 
 // Close saves all changes. It returns an error if that takes more than 5 seconds or fails.
@@ -141,7 +154,7 @@ func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 	}
 	for _, term := range snapshot.Changes {
 		e := s.put(&Entry{target, term})
-		if len(s.unsaved) < 2*maxTerms { // write replaces a file that lacks more changes
+		if len(s.unsaved) < 2*s.limit()+maxOutdated { // write replaces a file that lacks more changes
 			s.unsaved = append(s.unsaved, e)
 		}
 	}
@@ -187,23 +200,26 @@ func (s *Store) put(e *Entry) *Entry {
 	return e
 }
 
-// evict removes terms if there are more than maxTerms. It removes the oldest terms of the locks that have the most.
-// Each lock keeps at least one term, unless there are more than maxTerms locks. The caller holds mu.
+// limit returns the maximum number of terms.
+func (s *Store) limit() int { return min(cmp.Or(s.cfg.MaxTerms, maxTerms), maxFileTerms/2) }
+
+// evict removes terms if there are more than the limit. It removes the oldest terms of the locks that have the most.
+// Each lock keeps at least one term, unless there are even more locks. The caller holds mu.
 func (s *Store) evict() {
 	tooMany := func(perLock int) bool {
 		total := 0
 		for _, terms := range s.terms {
 			total += min(len(terms), perLock)
 		}
-		return total > maxTerms
+		return total > s.limit()
 	}
 	if !tooMany(math.MaxInt) {
 		return
 	}
-	perLock := max(1, sort.Search(maxTerms, func(n int) bool { return tooMany(n + 1) }))
+	perLock := max(1, sort.Search(s.limit(), func(n int) bool { return tooMany(n + 1) }))
 	for lock, terms := range s.terms {
 		s.terms[lock] = slices.Delete(terms, 0, max(0, len(terms)-perLock))
-		if len(s.terms) > maxTerms {
+		if len(s.terms) > s.limit() {
 			delete(s.terms, lock)
 		}
 	}
@@ -211,18 +227,23 @@ func (s *Store) evict() {
 
 // expire removes the terms whose Retention has passed.
 func (s *Store) expire() {
-	if s.cfg.Retention == 0 {
-		return
+	if s.cfg.Retention != 0 {
+		s.removeBefore(time.Now().Add(-s.cfg.Retention))
 	}
-	cutoff := time.Now().Add(-s.cfg.Retention)
+}
+
+// removeBefore removes the terms that ended, or were last seen, before the cutoff. It returns their number.
+func (s *Store) removeBefore(cutoff time.Time) (removed int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for lock, terms := range s.terms {
 		s.terms[lock] = slices.DeleteFunc(terms, func(e *Entry) bool { return cmp.Or(e.End, e.LastSeen).Before(cutoff) })
+		removed += len(terms) - len(s.terms[lock])
 		if len(s.terms[lock]) == 0 {
 			delete(s.terms, lock)
 		}
 	}
+	return removed
 }
 
 // waitForDisk waits until done is closed. It returns errSlow after the timeout.

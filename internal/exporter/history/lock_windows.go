@@ -23,3 +23,6 @@ func openLocked(path string) (*os.File, error) {
 	}
 	return os.NewFile(uintptr(file), path), nil
 }
+
+// lockItself fails, because Windows cannot replace an open file. That also protects the file of another exporter.
+func lockItself(string) (*os.File, error) { return nil, errors.ErrUnsupported }

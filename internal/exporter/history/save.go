@@ -19,12 +19,19 @@ const maxOutdated = 1000
 var (
 	errSlow  = fmt.Errorf("reading or writing the file takes longer than %v", saveTimeout)
 	errInUse = errors.New("another exporter uses the file; saving starts when it is free")
+
+	errLockedBolt = errors.New("an older exporter has locked the file")
+	errFixedBolt  = errors.New("converting the file needs a writable folder once")
 )
 
 // run saves changes until ctx ends, and once more after that.
 func (s *Store) run(ctx context.Context) {
 	defer close(s.done)
-	defer func() { _ = s.lockFile.Close() }()
+	defer func() {
+		s.disk.Lock()
+		defer s.disk.Unlock()
+		s.lock.release()
+	}()
 	minute := time.NewTicker(time.Minute)
 	defer minute.Stop()
 	second := time.NewTicker(time.Second)
@@ -43,8 +50,10 @@ func (s *Store) run(ctx context.Context) {
 		select {
 		case <-changed:
 		case <-retry:
-		case <-minute.C:
-			s.queueLastSeen()
+		case now := <-minute.C:
+			if !s.appendsOnly.Load() || now.Minute() == 0 { // a file that cannot shrink should grow slowly
+				s.queueLastSeen()
+			}
 		case <-ctx.Done():
 			s.queueLastSeen()
 			_ = s.save() // an error is in the log
@@ -65,6 +74,8 @@ func (s *Store) queueLastSeen() {
 
 // save writes the changes to the file, and reports the result.
 func (s *Store) save() error {
+	s.disk.Lock()
+	defer s.disk.Unlock()
 	slow := time.AfterFunc(saveTimeout, func() { s.report(errSlow) })
 	err := s.write()
 	slow.Stop()
@@ -90,7 +101,7 @@ func (s *Store) report(err error) {
 	}
 }
 
-// write appends the changes to the file, or replaces the file by a new one with all terms.
+// write appends the changes to the file, or replaces the file by a new one with all terms. The caller holds disk.
 func (s *Store) write() (err error) {
 	s.mu.Lock()
 	entries := s.unsaved
@@ -99,21 +110,43 @@ func (s *Store) write() (err error) {
 	if s.cfg.Path == "" {
 		return nil
 	}
-	if s.lockFile == nil {
+	if !s.lock.isHeld() {
 		if err := s.load(); err != nil {
 			return err
 		}
 	}
 	if s.appendsLeft -= len(entries); s.appendsLeft <= 0 || time.Since(s.replacedAt) > 24*time.Hour {
 		entries = s.takeAll()
-		err = replaceFile(s.cfg.Path, entries)
+		err = s.writeAll(entries)
 		s.appendsLeft, s.replacedAt = len(entries)+maxOutdated, time.Now()
 	} else if len(entries) > 0 {
-		err = writeLines(s.cfg.Path, 0, entries)
+		err = writeFile(s.cfg.Path, 0, lines(entries))
 	}
 	if err != nil {
 		s.appendsLeft = 0 // the file lacks these changes, and its last line can be incomplete
 	}
+	return err
+}
+
+// writeAll replaces the file. If the folder does not allow that, it appends what the file lacks.
+func (s *Store) writeAll(entries []*Entry) error {
+	ctx, file := context.Background(), slog.String("file", s.cfg.Path)
+	original, err := keepOriginal(s.cfg.Path)
+	if err == nil {
+		err = s.lock.replace(s.cfg.Path, entries)
+	}
+	switch {
+	case original != "" && isFixed(err):
+		return errFixedBolt
+	case original != "" && err == nil:
+		s.cfg.Logger.InfoContext(ctx, "history converted", file, slog.String("original", original))
+	case isFixed(err):
+		if err = appendMissing(s.cfg.Path, entries); err == nil && !s.appendsOnly.Swap(true) {
+			s.cfg.Logger.WarnContext(ctx, "history cannot be replaced, so it keeps growing: make its folder writable", file)
+		}
+		return err
+	}
+	s.appendsOnly.Store(false)
 	return err
 }
 
@@ -130,30 +163,32 @@ func (s *Store) takeAll() []*Entry {
 // load locks the file and reads its terms. If another exporter has locked the file, the first call still reads it, to
 // show earlier terms.
 func (s *Store) load() error {
-	lockFile, err := openLocked(s.cfg.Path + ".lock")
+	err := s.lock.take(s.cfg.Path)
 	if err != nil && s.loaded == nil {
 		return err
 	}
-	readErr := readFile(s.cfg.Path, s.merge)
+	terms, readErr := readFile(s.cfg.Path)
+	s.merge(terms)
 	if s.loaded != nil {
 		close(s.loaded)
 		s.loaded = nil
 	}
-	if err == nil && readErr != nil && !errors.Is(readErr, fs.ErrNotExist) {
-		_ = lockFile.Close()
-		err = fmt.Errorf("%w: use another file, or move this one away", readErr)
+	if err != nil || readErr == nil || errors.Is(readErr, fs.ErrNotExist) {
+		return err
 	}
-	if err == nil {
-		s.lockFile = lockFile
+	s.lock.release()
+	if errors.Is(readErr, errLockedBolt) {
+		return errInUse
 	}
-	return err
+	return fmt.Errorf("%w: use another file, or move this one away", readErr)
 }
 
-// merge adds a term from a file, unless the history already contains it.
-func (s *Store) merge(e *Entry) {
+// merge adds those terms of a file that the history does not contain yet.
+func (s *Store) merge(terms content) {
+	entries := terms.sorted()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.contains(e) {
+	for _, e := range slices.DeleteFunc(entries, s.contains) {
 		s.put(e)
 	}
 }
@@ -164,9 +199,12 @@ func (s *Store) contains(e *Entry) bool {
 	terms := s.terms[e.lockID()]
 	i, found := slices.BinarySearchFunc(terms, e, byID)
 	if found {
-		return !terms[i].End.IsZero() || terms[i].LastSeen.After(e.LastSeen)
+		return terms[i].outdates(e)
 	}
 	return slices.ContainsFunc(terms[max(0, i-1):min(i+1, len(terms))], func(known *Entry) bool {
+		if known.StartedAfter.IsZero() && e.Start.Before(known.Start) {
+			return false // this exporter found the holder at its first poll, so only e knows the time before
+		}
 		begin, end := cmp.Or(known.StartedAfter, known.Start), cmp.Or(known.End, known.LastSeen)
 		return known.Holder.PID == e.Holder.PID && e.Start.Before(end) && begin.Before(e.LastSeen)
 	})

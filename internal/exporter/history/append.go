@@ -1,0 +1,62 @@
+package history
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"syscall"
+)
+
+var errCannotShrink = errors.New("the file is full; removing outdated lines needs a writable folder")
+
+// isFixed reports whether an error means that the files of a folder cannot be created or replaced. A file that is
+// mounted into a container is busy.
+func isFixed(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EBUSY)
+}
+
+// appendMissing brings a file up to date without replacing it. It stops long before the file is too large to be read.
+func appendMissing(path string, entries []*Entry) error {
+	saved, err := readFile(path)
+	if err != nil {
+		return err
+	}
+	size, err := endLastLine(path)
+	if err != nil {
+		return err
+	}
+	if size > maxFileSize/2 || len(saved) > maxFileTerms/2 {
+		return errCannotShrink
+	}
+	return writeFile(path, 0, lines(slices.DeleteFunc(entries, func(e *Entry) bool {
+		known := saved[e.ID()]
+		return known != nil && newLine(known) == newLine(e)
+	})))
+}
+
+// endLastLine removes an incomplete last line, or adds its line break if nothing else is missing. It returns the size
+// that the file had.
+func endLastLine(path string) (size int64, err error) {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	info, err := f.Stat()
+	if err != nil {
+		return 0, err
+	}
+	size = info.Size()
+	last := make([]byte, min(size, maxLine))
+	if _, err := f.ReadAt(last, size-int64(len(last))); err != nil {
+		return 0, err
+	}
+	last = last[bytes.LastIndexByte(last, '\n')+1:]
+	if _, err := parseLine(last); err != nil {
+		return size, f.Truncate(size - int64(len(last)))
+	}
+	_, err = f.WriteAt([]byte("\n"), size)
+	return size, err
+}

@@ -1,0 +1,91 @@
+package history_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+)
+
+// leaveRoot runs the rest of the test as another user, because root may write to every folder.
+func leaveRoot(t *testing.T) {
+	t.Helper()
+	if os.Geteuid() == 0 {
+		t.Setenv("TMPDIR", "/tmp")
+		t.Setenv("GOTMPDIR", "")
+		must(t, syscall.Seteuid(65534))
+		t.Cleanup(func() { must(t, syscall.Seteuid(0)) })
+	}
+}
+
+// protectFolder makes the folder of a file read-only, until the test ends or calls the function.
+func protectFolder(t *testing.T, path string) (undo func()) {
+	t.Helper()
+	must(t, os.Chmod(filepath.Dir(path), 0o500))
+	undo = func() { must(t, os.Chmod(filepath.Dir(path), 0o700)) }
+	t.Cleanup(undo)
+	return undo
+}
+
+func TestWritableFileInReadOnlyFolderIsEnough(t *testing.T) {
+	leaveRoot(t)
+	for _, test := range []struct {
+		lockMode    os.FileMode // 0 for no .lock file
+		cutOff, old int         // bytes that the file lacks, and terms that it still has
+	}{{0, 0, 2}, {0, 1, 2}, {0o600, 20, 1}, {0o400, 0, 2}} {
+		synctest.Test(t, func(t *testing.T) {
+			path, content := saved(t, ended(1, 2, 1), ended(3, 4, 2))
+			write(t, path, content[:len(content)-test.cutOff])
+			must(t, os.Chmod(path+".lock", test.lockMode))
+			if test.lockMode == 0 {
+				must(t, os.Remove(path+".lock"))
+			}
+			unprotect := protectFolder(t, path)
+			s, logs := openStore(t, path)
+			requireOnlyWriter := func(lines int) {
+				t.Helper()
+				synctest.Wait()
+				must(t, s.Err())
+				same(t, "terms", inFile(t, path), all(t, s, history.Query{}))
+				same(t, "lines", bytes.Count(read(t, path), []byte("\n")), lines)
+				second, _ := openStore(t, path)
+				wantError(t, second.Close(), "another exporter uses the file")
+			}
+			synctest.Wait()
+			s.Record("eu", changed(open(5, 3)))
+			for range 90 {
+				s.Record("eu", seen(open(5, 3)))
+				time.Sleep(time.Minute)
+			}
+			requireOnlyWriter(test.old + 2)
+			same(t, "warnings", len(logs.With("keeps growing")), 1)
+			unprotect()
+			requireOnlyWriter(test.old + 2)
+			time.Sleep(24 * time.Hour)
+			requireOnlyWriter(test.old + 1)
+		})
+	}
+}
+
+func TestConversionWaitsForAWritableFolder(t *testing.T) {
+	original := read(t, boltFile)
+	leaveRoot(t)
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "history")
+		write(t, path, original)
+		unprotect := protectFolder(t, path)
+		s, _ := openStore(t, path)
+		s.Record("eu", changed(ended(1, 2, 1)))
+		synctest.Wait()
+		wantError(t, s.Err(), "needs a writable folder")
+		same(t, "unchanged", bytes.Equal(read(t, path), original), true)
+		unprotect()
+		must(t, s.Close())
+		same(t, "terms", len(inFile(t, path)), 9)
+	})
+}

@@ -1,0 +1,70 @@
+package history
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+)
+
+// Synchronous is a Store whose caller decides when terms are saved and removed. Only the public package history, which
+// is deprecated, may use it.
+type Synchronous struct{ *Store }
+
+// Sync saves all changes, and waits for the disk.
+func (s Synchronous) Sync() error {
+	s.queueLastSeen()
+	err := s.save()
+	if errors.Is(err, errInUse) {
+		time.Sleep(time.Second)
+		err = s.save()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.evict() // the file can still have terms that were evicted before
+	return err
+}
+
+// Put saves terms, and then adds them. After an error, it has done neither.
+func (s Synchronous) Put(entries []*Entry) error {
+	for _, e := range entries {
+		if _, ok := formatLine(e); !ok {
+			return fmt.Errorf("the term that starts at %v has an invalid time, or its names are too long", e.Start)
+		}
+	}
+	s.disk.Lock()
+	defer s.disk.Unlock()
+	if err := s.write(); err != nil {
+		return err
+	}
+	if s.cfg.Path != "" {
+		before, err := os.Stat(s.cfg.Path)
+		if err == nil {
+			if err = writeFile(s.cfg.Path, 0, lines(entries)); err != nil {
+				_ = os.Truncate(s.cfg.Path, before.Size()) // otherwise the next write repairs the file
+			}
+		}
+		if s.appendsLeft -= len(entries); err != nil {
+			s.appendsLeft = 0
+			return err
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range entries {
+		s.put(e)
+	}
+	s.evict()
+	return nil
+}
+
+// Expire removes the terms that are over at the cutoff, also from the file, and returns their number.
+func (s Synchronous) Expire(cutoff time.Time) (int, error) {
+	s.disk.Lock()
+	defer s.disk.Unlock()
+	removed := s.removeBefore(cutoff)
+	if removed > 0 {
+		s.appendsLeft = 0
+	}
+	return removed, s.write()
+}

@@ -1,0 +1,53 @@
+package history
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+)
+
+// fileLock keeps other exporters from writing to a history.
+type fileLock struct {
+	beside *os.File // the .lock file; nil if the folder does not allow one
+	// itself is the history until it is replaced. Exporters that use bbolt, or that have no .lock file, lock only this.
+	itself *os.File
+}
+
+func (l *fileLock) isHeld() bool { return l.beside != nil || l.itself != nil }
+
+// take locks the history. It returns errInUse if another exporter has locked it.
+func (l *fileLock) take(path string) error {
+	var err, ownErr error
+	if l.beside, err = openLocked(path + ".lock"); err != nil {
+		if _, statErr := os.Lstat(path + ".lock"); !isFixed(err) || !errors.Is(statErr, fs.ErrNotExist) {
+			return err
+		}
+	}
+	if l.itself, ownErr = lockItself(path); errors.Is(ownErr, errInUse) {
+		l.release()
+		return ownErr
+	}
+	if l.isHeld() {
+		return nil
+	}
+	return err
+}
+
+// replace replaces the history, which stays locked.
+func (l *fileLock) replace(path string, entries []*Entry) (err error) {
+	if l.beside == nil {
+		if l.beside, err = openLocked(path + ".lock"); err != nil {
+			return err
+		}
+	}
+	if err = replaceFile(path, lines(entries)); err == nil {
+		_ = l.itself.Close() // frees the space of the previous file
+		l.itself = nil
+	}
+	return err
+}
+
+func (l *fileLock) release() {
+	_, _ = l.itself.Close(), l.beside.Close() // nothing was written
+	*l = fileLock{}
+}
