@@ -15,8 +15,8 @@ func Seed(ctx context.Context, conn *pgx.Conn, after time.Duration) error {
 	var batch pgx.Batch
 	for _, l := range Loops() {
 		for _, j := range l.jobs {
-			batch.Queue("WITH new (id, due_at) AS ("+j.seed+") INSERT INTO due SELECT id, $2, due_at FROM new",
-				after, l.Name)
+			batch.Queue("WITH new (id, due_at) AS ("+j.seed+") INSERT INTO due (id, loop, due_at) "+
+				"SELECT id, $2, due_at FROM new", after, l.Name)
 		}
 	}
 	if err := conn.SendBatch(ctx, &batch).Close(); err != nil {

@@ -14,22 +14,30 @@ import (
 //go:embed schema.sql
 var schema string
 
+//go:embed migrate.sql
+var migration string
+
 // migrationLock is the advisory lock that serializes Create. It is a bigint key, so it differs from the election's
 // two-int4 key.
 const migrationLock = 1886156915
 
-// Create creates the tables unless they exist. If they exist, it takes no lock on them, so it never blocks the loops of
-// other replicas.
+// Create creates the tables, or migrates those of an earlier release. If they are up to date, it takes no lock on them,
+// so it never blocks the loops of other replicas.
 func Create(ctx context.Context, pool *pgxpool.Pool) error {
 	err := pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", int64(migrationLock)); err != nil {
 			return err
 		}
-		var exists bool
-		if err := tx.QueryRow(ctx, "SELECT to_regclass('passes') IS NOT NULL").Scan(&exists); exists || err != nil {
-			return err
+		var exists, isCurrent bool
+		err := tx.QueryRow(ctx, "SELECT to_regclass('passes') IS NOT NULL, to_regclass('processed') IS NOT NULL").
+			Scan(&exists, &isCurrent)
+		switch {
+		case err != nil || isCurrent:
+		case exists:
+			_, err = tx.Exec(ctx, migration)
+		default:
+			_, err = tx.Exec(ctx, schema)
 		}
-		_, err := tx.Exec(ctx, schema)
 		return err
 	})
 	if err != nil {
