@@ -45,6 +45,7 @@ func (p *program) serve(ctx context.Context) int {
 	defer set.Close() // must come before terms.Close, which saves the last terms of the watchers
 	pages := web.Config{
 		Targets: set.Targets, Metrics: set, History: terms, Pprof: p.pprof, Version: version.Version, Logger: logger,
+		Events: eventsOf(ctx, set),
 	}
 	if p.lifecycle {
 		pages.Reload = set.Reload

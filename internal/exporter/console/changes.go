@@ -1,11 +1,9 @@
 package console
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,12 +15,9 @@ type ChangePrinter struct {
 	w      io.Writer
 	format string
 
-	mu      sync.Mutex                   // guards printed, and keeps the lines in order
-	printed map[string]map[lockID]string // last printed text of each lock, by target
+	mu      sync.Mutex // guards changes, and keeps the lines in order
+	changes status.Changes
 }
-
-// lockID identifies a lock in a database. While a target is down, datname is empty.
-type lockID struct{ lock, datname string }
 
 // removedLock is the JSON object for a lock that is no longer watched, because its database was dropped.
 type removedLock struct {
@@ -35,7 +30,7 @@ type removedLock struct {
 
 // NewChangePrinter returns a ChangePrinter that writes to w: JSON if format is json, otherwise text.
 func NewChangePrinter(w io.Writer, format string) *ChangePrinter {
-	return &ChangePrinter{w: w, format: format, printed: make(map[string]map[lockID]string)}
+	return &ChangePrinter{w: w, format: format}
 }
 
 // Print receives the state of all locks of a target after a poll. It prints the locks that changed since the last call.
@@ -43,40 +38,18 @@ func (c *ChangePrinter) Print(at time.Time, target string, locks []status.Lock) 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at = at.UTC()
-	last, current := c.printed[target], make(map[lockID]string)
-	isUp := true
-	for _, lock := range locks {
-		id, text := lockID{lock.Lock, lock.Datname}, lock.String()
-		current[id] = text
-		isUp = isUp && lock.Datname != ""
-		if last[id] != text {
-			lock.At = &at
-			if err := c.print(at, lock, text); err != nil {
-				return err
-			}
-		}
-	}
-	var removed []lockID
-	for id := range last {
-		if _, there := current[id]; there || id.datname == "" {
-			continue
-		}
-		if isUp {
-			removed = append(removed, id)
-		} else {
-			current[id] = "" // print it again when the target is up
-		}
-	}
-	slices.SortFunc(removed, func(a, b lockID) int {
-		return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.datname, b.datname))
-	})
-	for _, id := range removed {
-		text := fmt.Sprintf("%s %s %s: no longer watched", target, id.lock, id.datname)
-		if err := c.print(at, removedLock{target, id.datname, id.lock, true, at}, text); err != nil {
+	changed, removed := c.changes.Update(target, locks)
+	for _, lock := range changed {
+		lock.At = &at
+		if err := c.print(at, lock, lock.String()); err != nil {
 			return err
 		}
 	}
-	c.printed[target] = current
+	for _, r := range removed {
+		if err := c.print(at, removedLock{target, r.Datname, r.Lock, true, at}, r.String()); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -31,8 +31,9 @@ type connections struct {
 }
 
 type connection struct {
-	idleSince time.Time // zero if it is not idle; in the future during minClientTime
-	unread    int       // in bytes
+	idleSince   time.Time // zero if it is not idle; in the future during minClientTime
+	unread      int       // in bytes
+	hasStreamed bool
 }
 
 // newConnections leaves half of the files that the process may open for databases, history and configuration.
@@ -46,6 +47,7 @@ type connectionKey struct{}
 // limit applies the limits to a server, which must not have started yet.
 func (c *connections) limit(server *http.Server) {
 	server.Handler = c.buffered(server.Handler)
+	server.RegisterOnShutdown(c.closeStreams)
 	server.ConnState = c.stateChanged
 	server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, connectionKey{}, conn)
@@ -123,12 +125,17 @@ func (c *connections) closeIdle(at time.Time, unread int) bool {
 	if oldest == nil {
 		return false
 	}
-	c.remove(oldest)
-	if encrypted, ok := oldest.(*tls.Conn); ok {
-		oldest = encrypted.NetConn() // closing a tls.Conn sends a message, and waits if the client does not read
-	}
-	oldest.Close()
+	c.close(oldest)
 	return true
+}
+
+// close closes a connection at once. The caller holds mu.
+func (c *connections) close(conn net.Conn) {
+	c.remove(conn)
+	if encrypted, ok := conn.(*tls.Conn); ok {
+		conn = encrypted.NetConn() // closing a tls.Conn sends a message, and waits if the client does not read
+	}
+	conn.Close()
 }
 
 // remove deletes a connection. The caller holds mu.

@@ -27,6 +27,7 @@ type Set struct {
 
 	targets         atomic.Pointer[[]status.Target] // sorted by name
 	metrics         atomic.Pointer[collector.Collector]
+	observer        atomic.Pointer[Observer]
 	reloadSucceeded prometheus.Gauge
 	reloadedAt      prometheus.Gauge
 
@@ -124,9 +125,12 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
 	r.watcher = r.target.newWatcher(ctx, lockwatch.Config{
-		Resume:     s.history.OpenTerms(r.target.Name),
-		OnSnapshot: func(snapshot lockwatch.Snapshot) { s.history.Record(r.target.Name, snapshot) },
-		Logger:     s.logger,
+		Resume: s.history.OpenTerms(r.target.Name),
+		OnSnapshot: func(snapshot lockwatch.Snapshot) {
+			s.history.Record(r.target.Name, snapshot)
+			s.notePoll(r.target, snapshot)
+		},
+		Logger: s.logger,
 	})
 	r.run = func() {
 		defer close(r.done)
@@ -155,7 +159,7 @@ func (s *Set) publish() {
 		targets = append(targets, t)
 		collected = append(collected, collector.Target{Name: t.Name, Labels: t.Labels, Source: r.watcher})
 	}
-	s.targets.Store(&targets)
+	s.noteRemoved(s.targets.Swap(&targets))
 	s.metrics.Store(collector.New(collected))
 }
 

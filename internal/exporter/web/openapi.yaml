@@ -67,6 +67,31 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Problem"}
+  /api/v1/events:
+    get:
+      summary: Receive changes as server-sent events
+      deprecated: true
+      description: |
+        Poll /api/v1/locks and /api/v1/terms instead. The events lock, term and removed have a Lock, a Term and a
+        Removed as their data. The stream begins with the event reset and the state of each lock, unless it can continue
+        after Last-Event-ID.
+      parameters:
+        - $ref: "#/components/parameters/target"
+        - $ref: "#/components/parameters/datname"
+        - $ref: "#/components/parameters/lock"
+        - {name: Last-Event-ID, in: header, description: Continue after this event., schema: {type: string}}
+      responses:
+        "200":
+          description: The events.
+          content:
+            text/event-stream:
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "503":
+          description: There are too many streams, or the exporter is stopping.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Problem"}
   /api/v1/openapi.yaml:
     get:
       summary: Get this file
@@ -94,6 +119,16 @@ components:
       required: [error]
       properties:
         error: {type: string}
+    Removed:
+      description: A target or a lock that is no longer watched. An omitted name means all.
+      deprecated: true
+      type: object
+      additionalProperties: false
+      required: [target]
+      properties:
+        target: {type: string}
+        datname: {type: string}
+        lock: {type: string}
     Labels:
       description: The labels of the target in the configuration.
       type: object

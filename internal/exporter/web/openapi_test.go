@@ -65,6 +65,7 @@ func TestResponsesMatchTheOpenAPIFile(t *testing.T) {
 		"/api/v1/locks?lock=a;target=b":                                   400,
 		"/api/v1/terms?cursor=nonsense":                                   400,
 		"/api/v1/terms?from=2026-12-02T00:00:00Z&to=2026-12-01T00:00:00Z": 400,
+		"/api/v1/events?pid=7":                                            400,
 		"/api/v1/openapi.yaml":                                            200,
 	} {
 		response := r.get(query)

@@ -25,6 +25,7 @@ type Config struct {
 	Targets func() []status.Target // the current targets, in the order in which the page shows them
 	Metrics prometheus.Collector   // metrics of the targets
 	History History
+	Events  *Events                     // nil refuses the deprecated event stream
 	Reload  func(context.Context) error // reloads the configuration; nil if clients may not do that
 	Pprof   bool                        // serve profiles of this process
 	Version string                      // for the status page
@@ -58,6 +59,7 @@ func New(cfg Config) http.Handler {
 		mux.Handle("GET "+path, pages.limit(handler))
 		mux.HandleFunc(path, methodNotAllowed)
 	}
+	h.handleEvents(mux, pages)
 	mux.HandleFunc("/api/", notFound)
 	mux.Handle("GET /metrics", make(semaphore, runtime.GOMAXPROCS(0)).limit(newMetricsHandler(cfg)))
 	// If the process can answer, it has loaded its configuration. Neither check depends on a database.
