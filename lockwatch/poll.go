@@ -32,6 +32,7 @@ func (w *Watcher) poll(ctx context.Context) error {
 		err = w.record(&next, result, timing, err)
 	} else {
 		w.locks.confirm(w.conn.questions, timing)
+		next.fillServerTimeOf(w.conn.questions)
 	}
 	w.locks.expire(timing)
 	next.Err, next.Interval = err, w.plan(reads).wait
@@ -80,6 +81,7 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 		return err
 	}
 	next.InRecovery, next.ServerLocks, next.ReadAt = result.inRecovery, result.locks, next.At
+	next.fillServerTime(result.serverNow)
 	w.follower.reached(endpoint{result.server.Started, result.inRecovery})
 	return nil
 }
@@ -96,6 +98,7 @@ func (w *Watcher) publish(next Snapshot, took time.Duration) {
 	}
 	next.validity = staleAfter*w.cfg.PollInterval + next.lastPollTime
 	next.Locks = w.locks.states()
+	next.fillDeprecated(took)
 	w.snapshot.Store(&next)
 	if w.cfg.OnSnapshot != nil {
 		w.cfg.OnSnapshot(next)

@@ -40,6 +40,13 @@ type Snapshot struct {
 	// and then by database name.
 	Locks []LockState
 
+	// Deprecated: Use Err == nil.
+	Up bool
+	// Deprecated: Use PollDuration. Took is the duration of the last poll.
+	Took time.Duration
+	// Deprecated: Use LastSuccess. ServerTime is the same moment by the server's clock.
+	ServerTime time.Time
+
 	// lastPollTime is the duration of the last poll, or of the last reading of pg_locks if that took longer. If it exceeds
 	// Interval, it is the time between two polls.
 	lastPollTime time.Duration
@@ -58,6 +65,7 @@ func (s Snapshot) at(now time.Time) Snapshot {
 	}
 	if isOld {
 		s.Err, validity = fmt.Errorf("the last poll ended %v ago", age.Round(time.Millisecond)), 0
+		s.fillUp()
 	}
 	s.Locks = slices.Clone(s.Locks)
 	for i := range s.Locks {
@@ -103,6 +111,9 @@ type LockState struct {
 	Unheld          time.Duration // time in which polls saw no exclusive holder
 	MultipleHolders time.Duration // time in which polls saw more than one holder
 	Handover        Histogram     // seconds from the end of a term to the start of the next one
+
+	// Deprecated: Use HasExpectedNames.
+	Expected bool
 }
 
 func (l *LockState) setUnknown() {
@@ -127,7 +138,7 @@ func (l LockState) Holder() *Holder {
 	if !l.Known || l.Term == nil {
 		return nil
 	}
-	return &l.Term.Holder
+	return l.Term.Holder.withoutDeprecated()
 }
 
 // Histogram counts durations in seconds, in the form that Prometheus uses.

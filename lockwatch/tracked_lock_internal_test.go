@@ -222,7 +222,7 @@ func TestHolderKeepsItsDetailsIfItEndsDuringThePoll(t *testing.T) {
 		}
 		return b.states()[0]
 	}
-	want := play(there).Term.Holder
+	want := *play(there).Holder()
 	after := play(there, vanished)
 	if *after.Holder() != want || !want.Foreign || !want.Visible || after.Terms != 1 ||
 		after.Activity.HeartbeatAge != nil {
