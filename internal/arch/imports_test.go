@@ -13,7 +13,7 @@ func mayImport() map[string][]string {
 	return map[string][]string{
 		"lockkey":                   nil,
 		"leader":                    {"internal/pgconnect", "internal/safesql", "internal/termctx", "lockkey"},
-		"leader/leadertest":         {"internal/termctx", "leader", "lockkey"},
+		"leader/leadertest":         {"internal/termctx", "internal/testing/electioncheck", "leader", "lockkey"},
 		"internal/termctx":          nil,
 		"worker":                    nil,
 		"loop":                      nil,
@@ -39,6 +39,9 @@ func mayImport() map[string][]string {
 		"cmd/plexsphere-demo": {
 			"internal/cli", "internal/demo/replica", "internal/demo/stack", "internal/grafanaapi",
 		},
+		"cmd/plexsphere-demo/replica": {"internal/demo/replica", "leader", "worker"},
+		"cmd/plexsphere-demo/work":    {"internal/demo/workload", "lockkey", "lockwatch"},
+
 		"internal/demo/replica": {"leader", "worker", "loop", "internal/demo/workload"},
 		"internal/demo/stack": {
 			"alerts", "deploy/prometheus", "internal/child", "internal/demo/replica", "internal/demo/workload",

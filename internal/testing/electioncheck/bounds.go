@@ -37,8 +37,9 @@ func (c *checker) checkBound(rule string, r *replica, f *period, all periods, si
 		}
 		if s.to > limit+c.slack {
 			does := map[string]string{"H5": "leads", "H6": "holds the lock"}[rule]
-			c.addViolation(rule, limit, "%s %s for %v after the fault %q, want at most %v", r.name, does, s.to-since, f.Fault,
-				limit-since)
+			v := c.addViolation(rule, limit, "%s %s for %v after the fault %q, want at most %v", r.name, does, s.to-since,
+				f.Fault, limit-since)
+			v.Replica, v.Fault, v.From, v.To = r.name, f.Fault, since, s.to
 		}
 		return s.to - since
 	}
@@ -76,10 +77,18 @@ func (c *checker) checkFreeLock(r *replica) {
 		busy = append(busy, &period{from: s.from, to: end})
 	}
 	slices.SortFunc(busy, byStart)
+	grants := 0
 	for _, s := range append(busy, &period{from: c.end, to: c.end}) {
 		c.report.LongestFree = max(c.report.LongestFree, s.from-free)
 		if s.from > free+c.interval+c.slack {
-			c.addViolation("H7", free, "the lock is free for %v although %s is healthy", s.from-free, r.name)
+			v := c.addViolation("H7", free, "the lock is free for %v although %s is healthy", s.from-free, r.name)
+			v.Replica, v.From, v.To = r.name, free, s.from
+		}
+		if s.from > free {
+			c.freeAfter[grants] = true
+		}
+		if s.Kind == LockGranted {
+			grants++
 		}
 		free = max(free, s.to)
 	}

@@ -18,6 +18,7 @@ type checker struct {
 	report     Report
 	violations map[string]int // number of violations by rule
 	errs       []error
+	freeAfter  map[int]bool // the lock was free for a healthy replica after this many grants
 }
 
 // Check checks that the election kept its guarantees. It returns an error for each violation, joined into one. The text
@@ -44,7 +45,7 @@ func (h *History) Check(interval, slack time.Duration) (Report, error) {
 	events := h.Events()
 	c := &checker{
 		timeline: newTimeline(events), interval: interval, slack: slack, violations: make(map[string]int),
-		report: Report{Interval: interval, Slack: slack},
+		report: Report{Interval: interval, Slack: slack}, freeAfter: make(map[int]bool),
 	}
 	for _, e := range events {
 		if e.Kind == FaultBegan {
@@ -60,24 +61,46 @@ func (h *History) Check(interval, slack time.Duration) (Report, error) {
 		c.checkFreeLock(r)
 		c.checkGrants(r)
 	}
+	c.report.TimesFree = len(c.freeAfter)
 	c.checkHolds()
 	c.checkFences()
 	c.checkOverlaps()
 	c.checkCounter()
 	for rule, count := range c.violations {
 		if count > maxPerRule {
-			c.errs = append(c.errs, fmt.Errorf("%s: %d violations in all", rule, count))
+			c.errs = append(c.errs, &Violation{Rule: rule, Text: fmt.Sprintf("%d violations in all", count)})
 		}
 	}
 	return c.report, errors.Join(c.errs...)
 }
 
-func (c *checker) addViolation(rule string, at time.Duration, format string, args ...any) {
-	c.violations[rule]++
-	if c.violations[rule] <= maxPerRule {
-		moment := c.start.Add(at).Format(time.StampMicro)
-		c.errs = append(c.errs, fmt.Errorf("%s at %s (%v): %s", rule, moment, at, fmt.Sprintf(format, args...)))
+// Violation is one of the errors that Check joins.
+type Violation struct {
+	Rule string
+	At   time.Time // zero if Text only counts the violations of the rule
+	Text string
+
+	// For H5 to H7: what took too long. The times count from the first event.
+	Replica  string
+	Fault    Fault
+	From, To time.Duration
+
+	since time.Duration // At, counted from the first event
+}
+
+func (v *Violation) Error() string {
+	if v.At.IsZero() {
+		return v.Rule + ": " + v.Text
 	}
+	return fmt.Sprintf("%s at %s (%v): %s", v.Rule, v.At.Format(time.StampMicro), v.since, v.Text)
+}
+
+func (c *checker) addViolation(rule string, at time.Duration, format string, args ...any) *Violation {
+	v := &Violation{Rule: rule, At: c.start.Add(at), Text: fmt.Sprintf(format, args...), since: at}
+	if c.violations[rule]++; c.violations[rule] <= maxPerRule {
+		c.errs = append(c.errs, v)
+	}
+	return v
 }
 
 // intervals returns the length of n check intervals.

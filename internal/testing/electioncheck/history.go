@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -71,27 +72,40 @@ func (h *History) BeginFault(replica string, fault Fault) (end func()) {
 }
 
 // Registerer returns a Registerer that records when terms begin and end. Use it in the Config of the replica's elector.
-// It returns an existing gauge to leader.New, and the elector sets this gauge at each change.
 func (h *History) Registerer(replica string) prometheus.Registerer {
-	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: "leading"})
-	return registry{gauge: termGauge{Gauge: gauge, history: h, replica: replica}}
+	return OnTerm(func(kind Kind) { h.Record(Event{Kind: kind, Replica: replica}) })
 }
 
-// registry reports that the elector's gauge is already registered.
-type registry struct {
-	prometheus.Registerer // nil, because the elector calls only Register
-	gauge                 termGauge
+// OnTerm returns a Registerer that calls record with TermBegan or TermEnded. It returns an existing gauge to
+// leader.New, and the elector sets this gauge at each change.
+func OnTerm(record func(Kind)) prometheus.Registerer {
+	return registry{termGauge{prometheus.NewGauge(prometheus.GaugeOpts{Name: "leading"}), record}}
 }
+
+// registry reports that the elector's gauge is already registered. It ignores other collectors.
+type registry struct{ gauge termGauge }
 
 func (r registry) Register(c prometheus.Collector) error {
-	return prometheus.AlreadyRegisteredError{ExistingCollector: r.gauge, NewCollector: c}
+	if g, ok := c.(prometheus.Gauge); ok && strings.Contains(g.Desc().String(), `"plexsphere_background_leader"`) {
+		return prometheus.AlreadyRegisteredError{ExistingCollector: r.gauge, NewCollector: c}
+	}
+	return nil
 }
+
+func (r registry) MustRegister(collectors ...prometheus.Collector) {
+	for _, c := range collectors {
+		if err := r.Register(c); err != nil {
+			panic(err)
+		}
+	}
+}
+
+func (registry) Unregister(prometheus.Collector) bool { return false }
 
 // termGauge records a term's start when it is set to 1, and its end when it is set to 0.
 type termGauge struct {
 	prometheus.Gauge
-	history *History
-	replica string
+	record func(Kind)
 }
 
 func (g termGauge) Set(value float64) {
@@ -99,5 +113,5 @@ func (g termGauge) Set(value float64) {
 	if value == 1 {
 		kind = TermBegan
 	}
-	g.history.Record(Event{Kind: kind, Replica: g.replica})
+	g.record(kind)
 }

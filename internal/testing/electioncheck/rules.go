@@ -76,7 +76,9 @@ func (c *checker) checkJobs(r *replica) {
 			c.addViolation("H4", job.from, "%s starts a job with fence %d outside a term with this fence", r.name, job.Fence)
 			continue
 		}
-		term.Fence = job.Fence
+		if job.Fence != UnknownFence {
+			term.Fence = job.Fence
+		}
 		for _, f := range r.faults {
 			silence := min(job.from, f.to) - f.from
 			if f.Fault.cutsOff() && f.from >= term.from && silence > c.intervals(3)+c.slack {
@@ -95,7 +97,7 @@ func (c *checker) termOf(r *replica, job *period) (term *period) {
 		case job.from < t.from-c.slack || job.from > t.to+c.slack:
 		case t.Fence == job.Fence:
 			return t
-		case t.Fence == 0 && t.from <= job.from:
+		case t.Fence == 0 && t.from <= job.from, job.Fence == UnknownFence:
 			term = t
 		}
 	}
