@@ -16,6 +16,9 @@ const module = "github.com/plexsphere/leader-exporter"
 // goPackage is the part of what go list says about a package that is of use here.
 type goPackage struct {
 	ImportPath string
+	Dir        string
+	GoFiles    []string
+	Export     string // with -export
 	Standard   bool
 	Imports    []string // of files that are no tests
 	Module     *struct{ Path string }
@@ -24,9 +27,9 @@ type goPackage struct {
 // goList runs go list -json with the arguments, at the root of the module.
 func goList(t *testing.T, args ...string) []goPackage {
 	t.Helper()
+	const fields = "-json=ImportPath,Dir,GoFiles,Export,Standard,Imports,Module"
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Standard,Imports,Module"},
-		args...)...)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", fields}, args...)...)
 	cmd.Dir = "../.."
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
