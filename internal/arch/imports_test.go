@@ -34,6 +34,10 @@ func mayImport() map[string][]string {
 			"internal/exporter/httpserver", "internal/exporter/status", "internal/exporter/targets", "internal/exporter/web",
 			"lockwatch",
 		},
+		"history": {"internal/exporter/history", "lockwatch"},
+		"api": {
+			"history", "internal/exporter/history", "internal/exporter/status", "internal/exporter/web", "lockwatch",
+		},
 		"internal/exporter/httpserver": nil,
 		"cmd/plexsphere-demo": {
 			"internal/cli", "internal/demo/replica", "internal/demo/stack", "internal/grafanaapi",

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // Synchronous is a Store whose caller decides when terms are saved and removed. Only the public package history, which
@@ -67,4 +70,26 @@ func (s Synchronous) Expire(cutoff time.Time) (int, error) {
 		s.appendsLeft = 0
 	}
 	return removed, s.write()
+}
+
+// FromDeprecated returns a term whose start is in today's fields. An older program sets only the deprecated ones.
+func FromDeprecated(t lockwatch.Term) lockwatch.Term {
+	if !t.Holder.TermStart.IsZero() {
+		t.StartedAfter, t.Start = t.After, t.Holder.TermStart
+	}
+	return t
+}
+
+// SnapshotFromDeprecated applies [FromDeprecated] to a copy of a snapshot.
+func SnapshotFromDeprecated(s lockwatch.Snapshot) lockwatch.Snapshot {
+	s.Changes, s.Locks = slices.Clone(s.Changes), slices.Clone(s.Locks)
+	for i, t := range s.Changes {
+		s.Changes[i] = FromDeprecated(t)
+	}
+	for i, state := range s.Locks {
+		if state.Term != nil {
+			s.Locks[i].Term = new(FromDeprecated(*state.Term))
+		}
+	}
+	return s
 }

@@ -31,6 +31,7 @@ func (s *Store) run(ctx context.Context) {
 		s.disk.Lock()
 		defer s.disk.Unlock()
 		s.lock.release()
+		s.isClosed = true
 	}()
 	minute := time.NewTicker(time.Minute)
 	defer minute.Stop()
@@ -109,6 +110,9 @@ func (s *Store) write() (err error) {
 	s.mu.Unlock()
 	if s.cfg.Path == "" {
 		return nil
+	}
+	if s.isClosed {
+		return fs.ErrClosed
 	}
 	if !s.lock.isHeld() {
 		if err := s.load(); err != nil {

@@ -143,7 +143,7 @@ func (l *lockRow) addPast(newest history.Page, present status.TermSet, now time.
 			l.Terms = append(l.Terms, t)
 		}
 	}
-	if newest.Next != "" && terms[len(terms)-1].Start.After(begin) {
+	if newest.Next != "" && len(terms) > 0 && terms[len(terms)-1].Start.After(begin) {
 		l.Truncated, begin = true, terms[len(terms)-1].Start
 	}
 	// While a target is down, one row stands for all its databases. They have no common timeline.

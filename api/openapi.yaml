@@ -1,0 +1,237 @@
+openapi: 3.0.3
+info:
+  title: leader-exporter
+  version: "1"
+  description: |
+    Which sessions hold PostgreSQL advisory locks, and which held them before. No request waits for a database. Times
+    are in UTC and have the format of RFC 3339. Unknown values are omitted.
+paths:
+  /api/v1/locks:
+    get:
+      summary: Get the current state of each lock in each database of each target
+      parameters:
+        - $ref: "#/components/parameters/target"
+        - $ref: "#/components/parameters/datname"
+        - $ref: "#/components/parameters/lock"
+      responses:
+        "200":
+          description: The locks that match the parameters. The list can be empty.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [locks, targets]
+                properties:
+                  locks: {type: array, items: {$ref: "#/components/schemas/Lock"}}
+                  targets: {type: array, items: {$ref: "#/components/schemas/Target"}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+  /api/v1/terms:
+    get:
+      summary: List who held each lock and when, newest first
+      description: |
+        The response is a page. To get the next page, pass the value of next as cursor. Each term is on exactly one
+        page, even if new terms start meanwhile.
+      parameters:
+        - $ref: "#/components/parameters/target"
+        - $ref: "#/components/parameters/datname"
+        - $ref: "#/components/parameters/lock"
+        - name: from
+          in: query
+          description: Only terms that ended after this time, or have not ended.
+          schema: {type: string, format: date-time}
+        - name: to
+          in: query
+          description: Only terms that started before this time.
+          schema: {type: string, format: date-time}
+        - name: limit
+          in: query
+          description: The maximum number of terms on a page.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+        - {name: cursor, in: query, description: The value of next on the previous page., schema: {type: string}}
+      responses:
+        "200":
+          description: A page of terms.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [terms]
+                properties:
+                  terms: {type: array, items: {$ref: "#/components/schemas/Term"}}
+                  next: {type: string, description: The cursor of the next page. Omitted on the last page.}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "500":
+          description: The exporter cannot read the history.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Problem"}
+  /api/v1/events:
+    get:
+      summary: Receive changes as server-sent events
+      deprecated: true
+      description: |
+        Poll /api/v1/locks and /api/v1/terms instead. The events lock, term and removed have a Lock, a Term and a
+        Removed as their data. The stream begins with the event reset and the state of each lock, unless it can continue
+        after Last-Event-ID.
+      parameters:
+        - $ref: "#/components/parameters/target"
+        - $ref: "#/components/parameters/datname"
+        - $ref: "#/components/parameters/lock"
+        - {name: Last-Event-ID, in: header, description: Continue after this event., schema: {type: string}}
+      responses:
+        "200":
+          description: The events.
+          content:
+            text/event-stream:
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "503":
+          description: There are too many streams, or the exporter is stopping.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Problem"}
+  /api/v1/openapi.yaml:
+    get:
+      summary: Get this file
+      responses:
+        "200":
+          description: This file.
+          content:
+            application/yaml:
+              schema: {type: object}
+components:
+  parameters:
+    target: {name: target, in: query, description: Only this target., schema: {type: string}}
+    datname: {name: datname, in: query, description: Only this database., schema: {type: string}}
+    lock: {name: lock, in: query, description: Only this lock., schema: {type: string}}
+  responses:
+    BadRequest:
+      description: A parameter is invalid. The error names it.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Problem"}
+  schemas:
+    Problem:
+      type: object
+      additionalProperties: false
+      required: [error]
+      properties:
+        error: {type: string}
+    Removed:
+      description: A target or a lock that is no longer watched. An omitted name means all.
+      deprecated: true
+      type: object
+      additionalProperties: false
+      required: [target]
+      properties:
+        target: {type: string}
+        datname: {type: string}
+        lock: {type: string}
+    Labels:
+      description: The labels of the target in the configuration.
+      type: object
+      additionalProperties: {type: string}
+    Lock:
+      type: object
+      additionalProperties: false
+      required: [target, lock, key, verdict]
+      properties:
+        target: {type: string}
+        labels: {$ref: "#/components/schemas/Labels"}
+        datname: {type: string, description: The database. Omitted while the target does not answer.}
+        lock: {type: string}
+        key: {type: string, description: "The key of the lock: a pair such as 1886156915/1, or a bigint."}
+        verdict:
+          type: string
+          enum: [held, unheld, multiple, unknown]
+          description: |
+            held: one session holds the lock exclusively. unheld: no session does. multiple: several sessions share it.
+            unknown: error has the reason.
+        doubt:
+          type: string
+          enum: [prepared, unexpected, no_replica, silent, waiting]
+          description: |
+            Omitted if the holder leads and is expected. unexpected: it leads, but its application_name matches none of
+            expected_application_names. With any other value, nobody leads. prepared: it is a prepared transaction.
+            no_replica: it holds the lock of an election without being a replica. silent: its heartbeat is overdue.
+            waiting: it is a replica that waits for transactions of an earlier leader.
+        holders: {type: integer, description: "The number of sessions that hold the lock, in any mode."}
+        waiters: {type: integer, description: The number of sessions that wait for the lock.}
+        holder: {$ref: "#/components/schemas/Holder"}
+        held_elsewhere:
+          description: |
+            Other databases of the server in which a session holds the same key. The exporter may watch the wrong database.
+            Omitted if there are none, or if the lock is held here.
+          type: array
+          items: {type: string}
+        error: {type: string, description: Why the state is unknown.}
+        at: {type: string, format: date-time, description: "When the last poll ended, by the exporter's clock."}
+    Holder:
+      description: The session that holds the lock exclusively. Times come from the server's clock.
+      type: object
+      additionalProperties: false
+      required: [pid, visible]
+      properties:
+        pid: {type: integer}
+        visible:
+          type: boolean
+          description: |
+            False if the exporter's role lacks pg_read_all_stats. Only pid, application_name and usename are then known.
+        application_name:
+          type: string
+          description: |
+            Empty if the session has not set it. If a prepared transaction holds the lock, pid is 0, and this is its name.
+        usename: {type: string}
+        client_addr: {type: string, description: Empty for a Unix socket.}
+        backend_start: {type: string, format: date-time}
+        term_start: {type: string, format: date-time, description: When a poll first saw the current term.}
+        heartbeat_age_seconds: {type: number, description: "Time since the session's last statement."}
+        foreign: {type: boolean, description: application_name matches none of expected_application_names.}
+    Target:
+      type: object
+      additionalProperties: false
+      required: [target, up, poll_interval_seconds]
+      properties:
+        target: {type: string}
+        labels: {$ref: "#/components/schemas/Labels"}
+        up: {type: boolean, description: The last poll succeeded and is recent.}
+        error: {type: string}
+        at: {type: string, format: date-time, description: "When the last poll ended, by the exporter's clock."}
+        last_success:
+          type: string
+          format: date-time
+          description: When the last successful poll ended, by the exporter's clock.
+        in_recovery: {type: boolean, description: "Whether the server was a hot standby at the last successful poll."}
+        server_locks: {type: integer, description: "The number of rows in pg_locks at the last successful poll."}
+        poll_interval_seconds: {type: number}
+    Term:
+      description: |
+        A period in which one session held a lock exclusively. It started between started_after and start, and ended
+        between last_seen and end. Times come from the server's clock.
+      type: object
+      additionalProperties: false
+      required: [target, datname, lock, pid, visible, start, last_seen, ongoing]
+      properties:
+        target: {type: string}
+        datname: {type: string}
+        lock: {type: string}
+        pid: {type: integer}
+        visible: {type: boolean, description: "False if the exporter's role lacked pg_read_all_stats."}
+        application_name: {type: string}
+        usename: {type: string}
+        client_addr: {type: string}
+        backend_start: {type: string, format: date-time}
+        started_after: {type: string, format: date-time, description: The last poll before the term.}
+        start: {type: string, format: date-time, description: The first poll that saw the term.}
+        last_seen: {type: string, format: date-time, description: The last poll that saw the term.}
+        end:
+          type: string
+          format: date-time
+          description: The first successful poll after the term. Omitted if no poll has seen the term end.
+        ongoing:
+          type: boolean
+          description: |
+            Whether this is the current term of a watched lock. If it is false and end is missing, the lock is no longer
+            watched, and the end of the term is unknown.
