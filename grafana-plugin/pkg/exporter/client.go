@@ -142,7 +142,12 @@ func (c *Client) do(ctx context.Context, path string, query url.Values) (*http.R
 	if err != nil {
 		return nil, fmt.Errorf("exporter: %w", err)
 	}
-	response, err := c.http.Do(request)
+	return send(c.http, request, path)
+}
+
+// send returns the response to a request for the path, if its status is 200.
+func send(client *http.Client, request *http.Request, path string) (*http.Response, error) {
+	response, err := client.Do(request)
 	if err != nil {
 		// Do not include the URL, because it may contain a password.
 		if wrapped, ok := errors.AsType[*url.Error](err); ok {
