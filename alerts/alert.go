@@ -18,6 +18,7 @@ import (
 //
 //	$deployment  the labels that identify the deployment, such as "deployment prod"
 //	$election    the same with the name of the election, if it has one, such as "deployment prod, election billing"
+//	$owner       " of $deployment", or nothing for an exporter that has these labels only on its targets
 //	$holder      a sentence that names the session that has the lock, if the exporter knows it
 //	$waiting     a sentence that names the replica that waits for a transaction of an earlier leader, if one does
 //	$failure     a sentence that says why the exporter cannot ask the database, if it cannot
@@ -108,6 +109,7 @@ func (a alert) filler(p Params) func(string) string {
 		"by (deployment", "by ("+strings.Join(p.GroupBy, ", "),
 		"on (deployment", "on ("+strings.Join(p.GroupBy, ", "),
 		"$deployment", deployment,
+		"$owner", "{{ if and $labels."+strings.Join(p.GroupBy, " $labels.")+" }} of "+deployment+"{{ end }}",
 		"$election", deployment+"{{ with $labels.election }}, election {{ . }}{{ end }}",
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
 		"$holder", holderSentence(a, p),

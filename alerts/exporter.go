@@ -77,5 +77,17 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 				"{{ $labels.target }}, $deployment. A standby does not show the locks of the primary, so nothing verifies who " +
 				"leads.",
 		},
+		// No other alert names this fault, so it also fires while nobody leads.
+		{
+			name:     "LeaderExporterHistoryNotSaved",
+			severity: warning,
+			expr: "min by (deployment, instance) " +
+				"(last_over_time(leader_exporter_history_last_save_successful[$recent])) == 0",
+			wait:    "max(60 CI, 20 S)",
+			reason:  "A rollout, in which two exporters share the file, takes less time.",
+			summary: "An exporter$owner cannot save its history.",
+			description: "For at least $wait, the exporter {{ $labels.instance }}$owner has kept new terms only in memory. " +
+				"It loses them when it stops. Its status page and its log have the reason.",
+		},
 	}
 }

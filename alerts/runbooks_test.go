@@ -20,7 +20,8 @@ func TestAlertsAndRunbooksMatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	rules := shippedRules(t)
-	if len(files) != len(rules) {
+	replaced := []string{"BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed"} // deployed rules link to them
+	if len(files) != len(rules)+len(replaced) {
 		t.Errorf("%d runbooks and %d alerts", len(files), len(rules))
 	}
 	for _, rule := range rules {

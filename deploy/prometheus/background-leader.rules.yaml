@@ -553,6 +553,17 @@ groups:
           summary: The exporter watches a hot standby of deployment {{ $labels.deployment }}.
           description: For at least 1m5s, leader_lock_database_in_recovery has been {{ $value }} for target {{ $labels.target }}, deployment {{ $labels.deployment }}. A standby does not show the locks of the primary, so nothing verifies who leads.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterOnStandby.md
+      # max(60 CI, 20 S): A rollout, in which two exporters share the file, takes less time.
+      - alert: LeaderExporterHistoryNotSaved
+        expr: |
+          min by (deployment, instance) (last_over_time(leader_exporter_history_last_save_successful[40s])) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: An exporter{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} cannot save its history.
+          description: For at least 5m, the exporter {{ $labels.instance }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has kept new terms only in memory. It loses them when it stops. Its status page and its log have the reason.
+          runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterHistoryNotSaved.md
       # max(60 CI, 20 S): A single failed pass is outside the window before the alert fires.
       - alert: BackgroundLoopFailing
         expr: |

@@ -5,6 +5,7 @@ package stack
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -165,6 +166,26 @@ func exporterScenarios() []scenario {
 				}
 			},
 			heal: func(t *testing.T, d *testDeployment) { d.watch(t, d.watched) },
+		},
+		{
+			name: "forgetful", weight: 2,
+			alerts: []expected{{
+				"LeaderExporterHistoryNotSaved", "warning",
+				map[string]string{"instance": "*"},
+				"An exporter of deployment forgetful cannot save its history.", "For at least 30s, the exporter 127.0.0.1:",
+			}},
+			inject: func(t *testing.T, d *testDeployment) {
+				if err := os.WriteFile(d.path("history.jsonl"), []byte("damaged\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				d.watch(t, d.watched)
+			},
+			heal: func(t *testing.T, d *testDeployment) {
+				d.consult(t, "LeaderExporterHistoryNotSaved", "last_save", "forgetful")
+				if err := os.Rename(d.path("history.jsonl"), d.path("damaged")); err != nil {
+					t.Fatal(err)
+				}
+			},
 		},
 		{
 			name: "dark", ownServer: true,
