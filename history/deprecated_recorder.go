@@ -68,9 +68,11 @@ func (r *Recorder) Run(ctx context.Context) {
 		}
 	}()
 	<-ctx.Done()
+	timeout := time.NewTimer(5 * time.Second)
+	defer timeout.Stop()
 	select {
 	case <-saved:
-	case <-time.After(5 * time.Second):
+	case <-timeout.C:
 		r.logger.ErrorContext(ctx, "stopped without saving the history")
 	}
 }

@@ -59,7 +59,8 @@ func TestStoreContinuesAFileOfTheFirstRelease(t *testing.T) {
 		if s.Put("z", term(2, now), term(3, time.Time{})) == nil {
 			t.Error("Put takes a term without a start")
 		}
-		if got := openInFile(t, cfg.Path, 18062, 1)[1]; !got.Holder.TermStart.Equal(now) || now.Sub(got.After) != time.Second {
+		got := openInFile(t, cfg.Path, 18062, 1)[1]
+		if !got.Holder.TermStart.Equal(now) || now.Sub(got.After) != time.Second {
 			t.Errorf("the term is now %+v", got)
 		}
 		if n, err := s.Expire(now.Add(history.DefaultRetention + 1)); n != 1 || err != nil {

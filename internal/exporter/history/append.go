@@ -19,16 +19,18 @@ func isFixed(err error) bool {
 
 // appendMissing brings a file up to date without replacing it. It stops long before the file is too large to be read.
 func appendMissing(path string, entries []*Entry) error {
+	if info, err := os.Stat(path); err == nil && info.Size() > maxFileSize/2 {
+		return errCannotShrink
+	}
 	saved, err := readFile(path)
 	if err != nil {
 		return err
 	}
-	size, err := endLastLine(path)
-	if err != nil {
-		return err
-	}
-	if size > maxFileSize/2 || len(saved) > maxFileTerms/2 {
+	if len(saved) > maxFileTerms/2 {
 		return errCannotShrink
+	}
+	if err := endLastLine(path); err != nil {
+		return err
 	}
 	return writeFile(path, 0, lines(slices.DeleteFunc(entries, func(e *Entry) bool {
 		known := saved[e.ID()]
@@ -36,27 +38,26 @@ func appendMissing(path string, entries []*Entry) error {
 	})))
 }
 
-// endLastLine removes an incomplete last line, or adds its line break if nothing else is missing. It returns the size
-// that the file had.
-func endLastLine(path string) (size int64, err error) {
+// endLastLine removes an incomplete last line, or adds its line break if nothing else is missing.
+func endLastLine(path string) (err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	info, err := f.Stat()
 	if err != nil {
-		return 0, err
+		return err
 	}
-	size = info.Size()
+	size := info.Size()
 	last := make([]byte, min(size, maxLine))
 	if _, err := f.ReadAt(last, size-int64(len(last))); err != nil {
-		return 0, err
+		return err
 	}
 	last = last[bytes.LastIndexByte(last, '\n')+1:]
 	if _, err := parseLine(last); err != nil {
-		return size, f.Truncate(size - int64(len(last)))
+		return f.Truncate(size - int64(len(last)))
 	}
 	_, err = f.WriteAt([]byte("\n"), size)
-	return size, err
+	return err
 }

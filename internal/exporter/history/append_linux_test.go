@@ -89,3 +89,16 @@ func TestConversionWaitsForAWritableFolder(t *testing.T) {
 		same(t, "terms", len(inFile(t, path)), 9)
 	})
 }
+
+func TestAppendingStopsBeforeTheFileIsTooLarge(t *testing.T) {
+	leaveRoot(t)
+	synctest.Test(t, func(t *testing.T) {
+		path, _ := saved(t, ended(1, 2, 1))
+		protectFolder(t, path)
+		s, _ := openStore(t, path)
+		synctest.Wait()
+		must(t, os.Truncate(path, 1<<29+1))
+		time.Sleep(25 * time.Hour)
+		wantError(t, s.Close(), "the file is full")
+	})
+}

@@ -19,11 +19,11 @@ import (
 // Histories that the exporters of two releases wrote side by side.
 const boltFile, linesFile = "testdata/880da74/history", "testdata/1969adb/history"
 
-// copyOf returns the path of a copy of the file, in a folder of its own.
-func copyOf(t *testing.T, file string) string {
+// copyOfBolt returns the path of a copy of boltFile, in a folder of its own.
+func copyOfBolt(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "history")
-	write(t, path, read(t, file))
+	write(t, path, read(t, boltFile))
 	return path
 }
 
@@ -65,7 +65,7 @@ func grow(t *testing.T, path string) (root int) {
 }
 
 func TestConversionKeepsEveryDetailAndEveryOriginal(t *testing.T) {
-	path := copyOf(t, boltFile)
+	path := copyOfBolt(t)
 	s, logs := openStore(t, path)
 	must(t, s.Close())
 	same(t, "lines in the log", len(logs.With("history converted")), 1)
@@ -95,7 +95,7 @@ func TestFullDiskDuringConversionLosesNothing(t *testing.T) {
 	defer lift()
 	for _, isCopied := range []bool{false, true} { // the disk is full during the copy, or after it
 		synctest.Test(t, func(t *testing.T) {
-			path, original := copyOf(t, boltFile), read(t, boltFile)
+			path, original := copyOfBolt(t), read(t, boltFile)
 			want := append(inFile(t, path), eu(ended(1, 2, 1))...)
 			if isCopied {
 				write(t, path+".bbolt", original)
@@ -120,7 +120,7 @@ func TestFullDiskDuringConversionLosesNothing(t *testing.T) {
 
 func TestConversionWaitsForTheOlderExporter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		path, want := copyOf(t, boltFile), inFile(t, boltFile)
+		path, want := copyOfBolt(t), inFile(t, boltFile)
 		older, err := bbolt.Open(path, 0, nil)
 		must(t, err)
 		s, _ := openStore(t, path)
@@ -140,7 +140,7 @@ func TestConversionWaitsForTheOlderExporter(t *testing.T) {
 
 func TestDamagedBoltFileIsNotChanged(t *testing.T) {
 	const page = 4096
-	path := copyOf(t, boltFile)
+	path := copyOfBolt(t)
 	root := grow(t, path)
 	whole := read(t, path)
 	cycle := bytes.Clone(whole)

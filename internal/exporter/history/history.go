@@ -147,16 +147,16 @@ func (s *Store) Err() error {
 func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lastSeen[target] = nil
-	for _, state := range snapshot.Locks {
-		if state.Term != nil {
-			s.lastSeen[target] = append(s.lastSeen[target], s.put(&Entry{target, *state.Term}))
-		}
-	}
 	for _, term := range snapshot.Changes {
 		e := s.put(&Entry{target, term})
 		if len(s.unsaved) < 2*s.limit()+maxOutdated { // write replaces a file that lacks more changes
 			s.unsaved = append(s.unsaved, e)
+		}
+	}
+	s.lastSeen[target] = nil
+	for _, state := range snapshot.Locks {
+		if state.Term != nil {
+			s.lastSeen[target] = append(s.lastSeen[target], s.put(&Entry{target, *state.Term}))
 		}
 	}
 	if len(snapshot.Changes) > 0 {

@@ -153,7 +153,9 @@ func TestOpenTermsReturnsTheTermsWithoutAnEnd(t *testing.T) {
 	s.Record("eu-2", changed(open(11, 2)))
 	later := open(10, 1)
 	later.LastSeen, later.Holder.ApplicationName = day().Add(time.Minute), "renamed"
-	s.Record("eu", seen(later))
+	snapshot := seen(later)
+	snapshot.Changes = append(snapshot.Changes, open(10, 1)) // the state of the lock is the newer one
+	s.Record("eu", snapshot)
 	for target, want := range map[string][]lockwatch.Term{"eu": {later}, "eu-2": {open(11, 2)}, "e": nil} {
 		same(t, "open terms of "+target, s.OpenTerms(target), want)
 	}

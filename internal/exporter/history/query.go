@@ -39,7 +39,7 @@ type Page struct {
 // Terms returns one page of the selected terms. It returns [ErrBadCursor] or [ErrBadRange] if the query is invalid. If
 // you follow Next, you get each term exactly once, even if terms are added meanwhile.
 func (s *Store) Terms(q Query) (Page, error) {
-	if !q.To.IsZero() && q.To.Before(q.From) {
+	if !q.From.IsZero() && !q.To.IsZero() && q.To.Before(q.From) {
 		return Page{}, ErrBadRange
 	}
 	last, ok := parseCursor(q.Cursor) // last term of the previous page

@@ -56,6 +56,7 @@ func TestTermsReturnsWhatTheQuerySelects(t *testing.T) {
 		pids []uint32
 	}{
 		"everything":              {history.Query{}, []uint32{6, 4, 3, 2, 5, 1}},
+		"before the year 1":       {history.Query{To: time.Time{}.Add(-1)}, nil},
 		"a target":                {history.Query{Target: "us"}, []uint32{6, 5}},
 		"part of a target's name": {history.Query{Target: "u"}, nil},
 		"a database":              {history.Query{Datname: "second"}, []uint32{4}},

@@ -51,7 +51,7 @@ func TestRandomTermsSurviveOrdinaryEdits(t *testing.T) {
 
 // Damage gives an error, or leaves as many terms as before. It never ends the process.
 func TestRandomDamageLosesNoTermSilently(t *testing.T) {
-	path := copyOf(t, boltFile)
+	path := copyOfBolt(t)
 	grow(t, path)
 	for terms, whole := range map[int][]byte{108: read(t, path), 8: read(t, linesFile)} {
 		noticed := 0
