@@ -42,6 +42,8 @@ func TestHistoryOfEachFormatOpensWhole(t *testing.T) {
 		original := contentOf(t, histories+release+"/history")
 		path := string(newTestFile(t, original))
 		requireTermsOf(t, release, "--history.path="+path)
+		_, exported, _ := command(t, "terms", "--limit=0", "--output=json", "--history.path="+path)
+		requireTermsOf(t, release, "--history.path="+string(newTestFile(t, exported)))
 		if files, _ := filepath.Glob(path + "*"); len(files) != 1 || contentOf(t, path) != original {
 			t.Errorf("terms has changed %q", files)
 		}
