@@ -118,12 +118,15 @@ func (c *Client) Follow(ctx context.Context, f Filter, events chan<- Event) {
 		}
 		return ctx.Err()
 	}
+	pause := time.NewTimer(backoff)
+	defer pause.Stop()
 	for ; ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {
 		if err := c.Events(ctx, f, lastID, forward); ctx.Err() == nil && lastName != DisconnectedEvent {
 			_ = forward(Event{Name: DisconnectedEvent, Err: err}) // the loop checks ctx
 		}
+		pause.Reset(backoff - rand.N(backoff/2))
 		select {
-		case <-time.After(backoff - rand.N(backoff/2)):
+		case <-pause.C:
 		case <-ctx.Done():
 		}
 	}

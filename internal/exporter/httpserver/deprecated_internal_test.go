@@ -18,7 +18,7 @@ func TestUnreadStreamsBlockNeitherScrapesNorTheStop(t *testing.T) {
 	all.maxOpen = 2
 	all.limit(server.Config)
 	server.StartTLS()
-	defer server.Close()
+	t.Cleanup(server.Close)
 	client := server.Client()
 	client.Timeout = time.Minute
 	for _, path := range []string{"/stream", "/stream", "/metrics"} {
@@ -27,7 +27,7 @@ func TestUnreadStreamsBlockNeitherScrapesNorTheStop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer response.Body.Close()
+		t.Cleanup(func() { response.Body.Close() })
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()

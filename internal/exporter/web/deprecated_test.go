@@ -1,7 +1,9 @@
 package web_test
 
 import (
+	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -41,7 +43,8 @@ func listen(t *testing.T, r *rig, query, lastID string) func(names string) strin
 		text := response.Body.String()[read:]
 		read += len(text)
 		var names []string
-		for _, m := range regexp.MustCompile(`(?:id: (.+)\nevent: (.+)\ndata: {.*}|(:) .*)\n\n`).FindAllStringSubmatch(text, -1) {
+		message := regexp.MustCompile(`(?:id: (.+)\nevent: (.+)\ndata: {.*}|(:) .*)\n\n`)
+		for _, m := range message.FindAllStringSubmatch(text, -1) {
 			id, names = m[1], append(names, m[2]+m[3])
 		}
 		if strings.Join(names, " ") != want {
@@ -109,5 +112,40 @@ func TestStreamsHaveLimits(t *testing.T) {
 		if got := r.get("/api/v1/events").Code; got != http.StatusServiceUnavailable {
 			t.Errorf("status %d after Close", got)
 		}
+	})
+}
+
+// pipeResponse sends a response over a connection without a buffer.
+type pipeResponse struct{ net.Conn }
+
+func (pipeResponse) Header() http.Header { return make(http.Header) }
+func (pipeResponse) WriteHeader(int)     {}
+func (pipeResponse) Flush()              {}
+
+func TestSlowClientsLoseTheirStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		events := withEvents(r)
+		for name, meanwhile := range map[string]func(){
+			"reads nothing": func() { time.Sleep(11 * time.Second) },
+			"falls behind": func() {
+				for range 16<<10 + 1 {
+					events.Remove("other")
+				}
+			},
+		} {
+			client, server := net.Pipe()
+			go func() {
+				defer server.Close()
+				r.handler.ServeHTTP(pipeResponse{server}, httptest.NewRequest(http.MethodGet, "/api/v1/events", nil))
+			}()
+			synctest.Wait()
+			meanwhile()
+			_ = client.SetReadDeadline(time.Now().Add(time.Second))
+			if text, err := io.ReadAll(client); err != nil || strings.Contains(string(text), "removed") {
+				t.Errorf("the stream of a client that %s goes on: %v", name, err)
+			}
+		}
+		events.Close()
 	})
 }
