@@ -205,7 +205,7 @@ func TestHeadersOfEveryResponse(t *testing.T) {
 		if got := response.Header.Get("X-Content-Type-Options"); got != "nosniff" || response.StatusCode != status {
 			t.Errorf("%s: %s, X-Content-Type-Options %q; want %d, nosniff", path, response.Status, got, status)
 		}
-		if response.ContentLength < 0 {
+		if response.ContentLength < 0 && !response.Uncompressed { // the client removes it when it decompresses
 			t.Errorf("%s: no Content-Length", path)
 		}
 	}

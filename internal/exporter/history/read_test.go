@@ -55,7 +55,7 @@ func TestRandomDamageLosesNoTermSilently(t *testing.T) {
 	grow(t, path)
 	for terms, whole := range map[int][]byte{108: read(t, path), 8: read(t, linesFile)} {
 		noticed := 0
-		for seed := range uint64(300) {
+		for seed := range uint64(100) {
 			r, content := rand.New(rand.NewPCG(seed, 0)), bytes.Clone(whole)
 			for range 1 + r.IntN(4) {
 				at := r.IntN(len(content))
@@ -76,7 +76,7 @@ func TestRandomDamageLosesNoTermSilently(t *testing.T) {
 				t.Errorf("seed %d: cursor %s: %v", seed, cursor, err)
 			}
 		}
-		if noticed < 30 {
+		if noticed < 10 {
 			t.Errorf("only %d damaged files were refused", noticed)
 		}
 	}

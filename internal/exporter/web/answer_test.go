@@ -34,6 +34,7 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 	// The exporter started after the term, or did not see the lock when the term started.
 	found, missed := heldBy(7, "api", start, true), heldBy(7, "api", start, true)
 	found.Changes[0].StartedAfter, missed.Changes[0].StartedAfter = time.Time{}, start.Add(-time.Minute)
+	found.Locks[0].Term, missed.Locks[0].Term = &found.Changes[0], &missed.Changes[0]
 	never, several := free(), free(ended)
 	never.Locks[0].Unheld, several.Locks[0].Holders = time.Hour, 2
 	down := heldBy(7, "shop-api/api-7d9f", start, false)
