@@ -91,6 +91,9 @@ func TestConversionKeepsEveryDetailAndEveryOriginal(t *testing.T) {
 }
 
 func TestFullDiskDuringConversionLosesNothing(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	limit, lift := fileSizeLimit(t)
 	defer lift()
 	for _, isCopied := range []bool{false, true} { // the disk is full during the copy, or after it
@@ -107,6 +110,8 @@ func TestFullDiskDuringConversionLosesNothing(t *testing.T) {
 			lift()
 			wantError(t, s.Err(), "file too large")
 			same(t, "terms", all(t, s, history.Query{}), want)
+			left, _ := filepath.Glob(path + "*.tmp")
+			same(t, "files that take room on the full disk", left, []string(nil))
 			same(t, "terms in the unchanged file", inFile(t, path), want[:8])
 			time.Sleep(time.Minute)
 			synctest.Wait()

@@ -2,7 +2,9 @@ package history_test
 
 import (
 	"bytes"
+	"flag"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -168,6 +170,19 @@ func TestNewExporterTakesOverTheFile(t *testing.T) {
 	})
 }
 
+// ranInChild runs the test in another process if this one writes a log for the cache of go test. A limit for the size
+// of files would break that log.
+func ranInChild(t *testing.T) bool {
+	t.Helper()
+	if flag.Lookup("test.testlogfile").Value.String() == "" {
+		return false
+	}
+	if out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$").CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	return true
+}
+
 // fileSizeLimit returns functions that set and lift a limit for the size of files.
 func fileSizeLimit(t *testing.T) (limit func(size uint64), lift func()) {
 	t.Helper()
@@ -184,6 +199,9 @@ func fileSizeLimit(t *testing.T) (limit func(size uint64), lift func()) {
 }
 
 func TestFullDiskLosesNoTerms(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	path, content := saved(t, ended(1, 2, 1))
 	limit, lift := fileSizeLimit(t)
 	defer lift()

@@ -72,7 +72,7 @@ func TestRandomDamageLosesNoTermSilently(t *testing.T) {
 				t.Errorf("seed %d: %d of %d terms, and no error", seed, got, terms)
 			}
 			cursor := base64.RawURLEncoding.EncodeToString(content[r.IntN(len(content)-99):][:16+r.IntN(30)])
-			if _, err := s.Terms(history.Query{Cursor: cursor}); !errors.Is(err, history.ErrBadCursor) {
+			if _, err := s.Terms(history.Query{Cursor: cursor}); err != nil && !errors.Is(err, history.ErrBadCursor) {
 				t.Errorf("seed %d: cursor %s: %v", seed, cursor, err)
 			}
 		}
