@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"sync"
 	"syscall"
 
@@ -30,9 +29,6 @@ func (p *program) serve(ctx context.Context) int {
 	if *p.web.WebSystemdSocket && os.Getenv("LISTEN_FDS") == "" {
 		return p.fail("--web.systemd-socket: systemd has passed no socket")
 	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50) // saves memory, and hardly takes CPU time, because the heap is small
-	}
 	p.log.Writer = console.Writer{Writer: p.stderr} // only --log.format=json needs this
 	logger := promslog.New(&p.log)
 	p.history.Logger = logger
@@ -49,6 +45,7 @@ func (p *program) serve(ctx context.Context) int {
 	defer set.Close() // must come before terms.Close, which saves the last terms of the watchers
 	pages := web.Config{
 		Targets: set.Targets, Metrics: set, History: terms, Pprof: p.pprof, Version: version.Version, Logger: logger,
+		Events: eventsOf(ctx, set),
 	}
 	if p.lifecycle {
 		pages.Reload = set.Reload

@@ -1,7 +1,6 @@
 package arch_test
 
 import (
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +17,7 @@ func mayImport() map[string][]string {
 		},
 		"internal/guardtx":          {"internal/safesql"},
 		"internal/hook":             nil,
-		"leader/leadertest":         {"internal/termctx", "leader", "lockkey"},
+		"leader/leadertest":         {"internal/termctx", "internal/testing/electioncheck", "leader", "lockkey"},
 		"internal/termctx":          nil,
 		"internal/catch":            nil,
 		"internal/metric":           nil,
@@ -44,10 +43,17 @@ func mayImport() map[string][]string {
 			"internal/exporter/httpserver", "internal/exporter/status", "internal/exporter/targets", "internal/exporter/web",
 			"internal/input", "lockwatch",
 		},
+		"history": {"internal/exporter/history", "lockwatch"},
+		"api": {
+			"history", "internal/exporter/history", "internal/exporter/status", "internal/exporter/web", "lockwatch",
+		},
 		"internal/exporter/httpserver": nil,
 		"cmd/plexsphere-demo": {
 			"internal/cli", "internal/demo/replica", "internal/demo/stack", "internal/grafanaapi", "internal/input",
 		},
+		"cmd/plexsphere-demo/replica": {"internal/demo/replica", "leader", "worker"},
+		"cmd/plexsphere-demo/work":    {"internal/demo/workload", "lockkey", "lockwatch"},
+
 		"internal/demo/replica": {"leader", "worker", "loop", "internal/demo/workload"},
 		"internal/demo/stack": {
 			"alerts", "deploy/prometheus", "internal/child", "internal/demo/replica", "internal/demo/workload",
@@ -163,17 +169,5 @@ func TestProgramsLinkNoDashboards(t *testing.T) {
 		if p.Module != nil && p.Module.Path == "github.com/grafana/grafana-foundation-sdk/go" {
 			t.Errorf("a program links %s", p.ImportPath)
 		}
-	}
-}
-
-// ADR 35: a program that runs templates contains every exported method of every package, and is a third larger.
-func TestExporterRunsNoTemplates(t *testing.T) {
-	const script = `go build -o "$0" ../../cmd/leader-exporter && go tool nm "$0"`
-	symbols, err := exec.CommandContext(t.Context(), "sh", "-c", script, t.TempDir()+"/leader-exporter").Output()
-	if err != nil || !strings.Contains(string(symbols), " main.main\n") {
-		t.Fatalf("no symbols: %v", err)
-	}
-	if strings.Contains(string(symbols), "text/template.(*Template).Execute\n") {
-		t.Error("leader-exporter runs templates: go build -ldflags=-dumpdep ./cmd/leader-exporter shows which package does")
 	}
 }

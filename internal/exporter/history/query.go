@@ -39,7 +39,7 @@ type Page struct {
 // Terms returns one page of the selected terms. It returns [ErrBadCursor] or [ErrBadRange] if the query is invalid. If
 // you follow Next, you get each term exactly once, even if terms are added meanwhile.
 func (s *Store) Terms(q Query) (Page, error) {
-	if !q.To.IsZero() && q.To.Before(q.From) {
+	if !q.From.IsZero() && !q.To.IsZero() && q.To.Before(q.From) {
 		return Page{}, ErrBadRange
 	}
 	last, ok := parseCursor(q.Cursor) // last term of the previous page
@@ -93,7 +93,10 @@ func (id ID) cursor() string {
 
 // parseCursor decodes a cursor. It returns false if the text is not a cursor.
 func parseCursor(cursor string) (id ID, ok bool) {
-	text, _ := base64.RawURLEncoding.DecodeString(cursor)
+	text, err := base64.RawURLEncoding.DecodeString(cursor)
+	if id, ok := parseBoltKey(text); ok && err == nil && !json.Valid(text) { // from an exporter that used bbolt
+		return id, true
+	}
 	_ = json.Unmarshal(text, &id)
 	return id, id.cursor() == cursor
 }
