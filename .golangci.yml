@@ -208,7 +208,7 @@ linters:
       - linters: [noctx]
         text: os/exec\.Command must not be called
       # All versions of Grafana can read this dashboard format. The newer one works only in the latest version (ADR 20).
-      - path: ^dashboards/
+      - path: ^dev/dashboards/
         linters: [staticcheck]
         text: "SA1019: .*DashboardBuilder is deprecated"
       # Adapters for earlier releases use each other.

@@ -71,22 +71,26 @@ test-long-setup:
 
 # The tests wait often. What they leave of the machine serves the linter, which a new machine must compile first.
 test-lint-and-unit:
-	@$(TIMED) $(MAKE) --no-print-directory -j 2 test-unit test-lint-behind
+	@$(TIMED) $(MAKE) --no-print-directory -j 2 test-unit test-lint-behind test-dev
 
-.PHONY: test-unit test-lint test-lint-behind
+.PHONY: test-unit test-dev test-lint test-lint-behind
 test-lint:
 	@$(TIMED) $(MAKE) --no-print-directory lint-root
 
-# The race detector needs cgo. Tests that use a browser save screenshots in .cache/artefacts.
+# The race detector needs cgo.
 test-unit:
+	@CGO_ENABLED=1 $(TIMED) $(GO) test -race -shuffle=on -count=1 ./...
+
+# The module dev has the code whose dependencies must not reach users. Its tests save screenshots in .cache/artefacts.
+test-dev:
 	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/.cache/artefacts CGO_ENABLED=1 $(TIMED) \
-		$(GO) test -race -shuffle=on -count=1 ./...
+		$(GO) -C dev test -race -shuffle=on -count=1 ./...
 
 # Long tests are in files with the build tag long. The prefix of a test's name determines the part that runs it.
 LONG = test -tags long -count=1
 # The folders with a test whose name has this prefix: $(call folders_with,Load)
-folders_with = $(shell grep -rlE --include='*_test.go' --exclude-dir=node_modules '^func Test($1)' . | \
-	xargs -n 1 dirname | sort -u)
+folders_with = $(shell grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=dev \
+	'^func Test($1)' . | xargs -n 1 dirname | sort -u)
 
 # These tests measure times, so nothing else runs beside them. go test prints their results only if it runs in the
 # package's folder.
@@ -141,6 +145,7 @@ test-release:
 # tests. They run alone: beside a compiler, the many replicas cannot connect to PostgreSQL within half a second.
 test-pages:
 	@$(TIMED) $(GO) $(LONG) -p 1 -v -run '^Test(Pages|Long)' $(call folders_with,Pages|Long)
+	@tools/timed.sh "$@ in dev" $(GO) -C dev $(LONG) -p 1 -v -run '^TestLong' ./...
 
 test-episodes: ## Inject gaps, overlaps and crashes, and print what the alerts say about each
 	@tools/setup.sh go postgresql prometheus alertmanager
@@ -238,7 +243,7 @@ plugin-backend:
 # able to reach the last two, and must have the plugin installed. The pictures are written to .cache/grafana.
 .PHONY: test-grafana
 test-grafana: ## Check the dashboards on the Grafana server at GRAFANA_URL, and take pictures of them
-	@$(GO) run ./internal/testing/testgrafana
+	@$(GO) -C dev run ./testgrafana
 
 # Run a separate make for each part, because golangci-lint cannot run twice at the same time.
 .PHONY: lint lint-root lint-plugin lint-bench lint-rules-3 lint-release
@@ -254,6 +259,8 @@ lint-root: bin/golangci-lint
 	$(GO) vet ./...
 	bin/golangci-lint fmt --diff
 	bin/golangci-lint run ./...
+	$(GO) -C dev mod tidy -diff
+	cd dev && ../bin/golangci-lint run ./...
 
 lint-plugin: bin/golangci-lint
 	$(GO) -C $(PLUGIN) mod tidy -diff
@@ -285,6 +292,10 @@ bin/benchstat: tools/go.mod tools/go.sum
 	$(GO) -C tools build -o ../$@ golang.org/x/perf/cmd/benchstat
 	@touch $@
 
+.PHONY: tidy
+tidy: ## Run go mod tidy in each module; the others depend on the main one
+	@set -e; for module in . dev $(PLUGIN) $(BENCH) release tools $(PROMETHEUS_3); do $(GO) -C $$module mod tidy; done
+
 .PHONY: format
 format: bin/golangci-lint ## Format the Go code
 	bin/golangci-lint fmt
@@ -300,6 +311,7 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 
 .PHONY: golden
 golden: ## Update the golden files; review the diff like code
+	$(GO) -C dev test -count=1 ./dashboards -update
 	@set -- $(GOLDEN_PACKAGES); if [ $$# -eq 0 ]; then echo "no golden files"; else $(GO) test -count=1 "$$@" -update; fi
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -count=1 -run '^TestFramesMatchGoldenFiles$$' \
 		./pkg/plugin -update
@@ -324,8 +336,8 @@ bench-go: bin/benchstat ## Run the Go benchmarks; to compare two results, use bi
 .PHONY: pictures
 pictures: ## Make the pictures of the status page in docs/images
 	@tools/setup.sh go postgresql chromium
-	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/docs/images $(GO) test -count=1 -run '^TestStatusPageInEachState$$' \
-		./cmd/leader-exporter
+	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/docs/images $(GO) -C dev test -count=1 -run '^TestStatusPageInEachState$$' \
+		./exporter
 
 .PHONY: docs
 docs: ## Build the documentation as a website into .cache/site

@@ -2,9 +2,10 @@ package dashboards_test
 
 import (
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/plexsphere/leader-exporter/dashboards"
 )
 
 // files returns the names of the dashboard files.
@@ -103,13 +104,13 @@ type annotation struct {
 func boards(tb testing.TB) []board {
 	tb.Helper()
 	var all []board
+	embedded, err := dashboards.Files()
+	if err != nil {
+		tb.Fatal(err)
+	}
 	for _, name := range files() {
-		content, err := os.ReadFile(name)
-		if err != nil {
-			tb.Fatal(err)
-		}
 		b := board{file: name}
-		if err := json.Unmarshal(content, &b); err != nil {
+		if err := json.Unmarshal(embedded[name], &b); err != nil {
 			tb.Fatalf("%s: %v", name, err)
 		}
 		all = append(all, b)

@@ -140,27 +140,6 @@ func TestProbeAddressNeedsNoCredentials(t *testing.T) {
 	}
 }
 
-// Scripts outside of a browser can still reload it.
-func TestOtherSitesCannotReload(t *testing.T) {
-	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
-	e := startExporter(t, "--web.enable-lifecycle")
-	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `<!doctype html><form method="post" action="%s/-/reload"></form>`+
-			`<script>document.forms[0].submit()</script>`, e.url)
-	}))
-	t.Cleanup(site.Close)
-	b := startBrowser(t)
-	b.open(t, site.URL)
-	b.awaitText(t, "body", "cross-origin request")
-	const reloaded = `msg="configuration reloaded"`
-	if strings.Contains(e.log.String(), reloaded) {
-		t.Error("a page of another site has reloaded the configuration")
-	}
-	if status, body := e.reload(t); status != http.StatusOK || !strings.Contains(e.log.String(), reloaded) {
-		t.Errorf("a script cannot: %d %s", status, body)
-	}
-}
-
 // X12: failed TLS handshakes are logged in the exporter's format, and only at level debug.
 func TestFailedHandshakesDoNotFillTheLog(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)

@@ -80,7 +80,6 @@ func mayImport() map[string][]string {
 		"internal/safesql":               nil,
 		"internal/testing/selfsigned":    nil,
 		"internal/testing/syncbuf":       nil,
-		"internal/testing/testgrafana":   {"internal/grafanaapi"},
 		"internal/testing/electioncheck": nil,
 	}
 }
@@ -144,15 +143,6 @@ func TestLeaderLinksOnlyWhatItNeeds(t *testing.T) {
 			}
 		case !slices.Contains(needs, p.Module.Path):
 			t.Errorf("package leader needs %s of module %s, which is not on the list", p.ImportPath, p.Module.Path)
-		}
-	}
-}
-
-// ADR 20: dashboards are written when they change, not by a running program.
-func TestProgramsLinkNoDashboards(t *testing.T) {
-	for _, p := range goList(t, "-deps", "./cmd/...") {
-		if p.Module != nil && p.Module.Path == "github.com/grafana/grafana-foundation-sdk/go" {
-			t.Errorf("a program links %s", p.ImportPath)
 		}
 	}
 }

@@ -3,7 +3,7 @@ package dashboards_test
 import (
 	"testing"
 
-	"github.com/plexsphere/leader-exporter/dashboards"
+	"github.com/plexsphere/leader-exporter/dev/dashboards"
 	"github.com/plexsphere/leader-exporter/internal/testing/golden"
 )
 
@@ -13,6 +13,6 @@ func TestShippedDashboardsAreUpToDate(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, content := range files {
-		golden.Require(t, "../"+name, string(content))
+		golden.Require(t, "../../../dashboards/"+name, string(content))
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := run(ctx, os.Getenv, ".", os.Stdout)
+	code := run(ctx, os.Getenv, "..", os.Stdout) // make runs it in dev
 	stop()
 	os.Exit(code)
 }

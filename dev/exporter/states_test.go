@@ -1,4 +1,4 @@
-package main
+package exporter_test
 
 import (
 	"fmt"
@@ -83,7 +83,7 @@ func agedHistory(t *testing.T, admin *pgx.Conn) (path string) {
 	if err != nil || len(lines) != 2 {
 		t.Fatal(lines, err)
 	}
-	return string(newTestFile(t, strings.Join(lines, "\n")+"\n"))
+	return newFile(t, strings.Join(lines, "\n")+"\n")
 }
 
 // Each state has its own colour and words. "make pictures" runs this test to make the pictures of the documentation.
@@ -96,16 +96,16 @@ func TestStatusPageInEachState(t *testing.T) {
 	}
 	db := &pgtest.DB{Name: "shop", DSN: server.DSN("shop"), Server: server}
 	admin := db.Connect(t)
-	elector, stopReplica := startReplica(t, db, "", "api-7d9f-x2x")
+	elector, stopReplica := startReplica(t, db, "api-7d9f-x2x")
 	leads := func() (bool, string) { return elector.IsLeader(), "" }
 	pgtest.Eventually(t, patience, "the replica leads", leads)
 
 	dsn := strings.Replace(db.DSN, "postgres@", "leader_exporter@", 1)
 	// With faster polls, a pause of a busy machine would count as unknown time and cut the gap in two.
 	history := "--history.path=" + agedHistory(t, admin)
-	e := startExporter(t, "--poll.interval=500ms", history, "--config.file="+string(newTestFile(t, fmt.Sprintf(
+	e := startExporter(t, "--poll.interval=500ms", history, "--config.file="+newFile(t, fmt.Sprintf(
 		`targets: [{name: prod, dsn: '%s', locks: [
-			{name: background-leader, key: plxs/1, expected_application_names: [shop-api]}]}]`, dsn))))
+			{name: background-leader, key: plxs/1, expected_application_names: [shop-api]}]}]`, dsn)))
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	const (
@@ -131,7 +131,7 @@ func TestStatusPageInEachState(t *testing.T) {
 	if err := psql.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	elector, _ = startReplica(t, db, "", "api-7d9f-m4p")
+	elector, _ = startReplica(t, db, "api-7d9f-m4p")
 	b.awaitText(t, ".answer", "api-7d9f-m4p leads")
 	b.awaitText(t, ".gaps", "psql held the lock, but is not a replica")
 	b.resize(t, 390)

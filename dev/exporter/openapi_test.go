@@ -1,7 +1,6 @@
-package web_test
+package exporter_test
 
 import (
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -9,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/getkin/kin-openapi/openapi3filter"
@@ -20,7 +18,7 @@ import (
 )
 
 // document returns the OpenAPI file that the API serves.
-func document(t *testing.T, r *rig) *openapi3.T {
+func document(t *testing.T, r *exporter) *openapi3.T {
 	t.Helper()
 	doc, err := openapi3.NewLoader().LoadFromData(r.get("/api/v1/openapi.yaml").Body.Bytes())
 	if err != nil {
@@ -33,16 +31,7 @@ func document(t *testing.T, r *rig) *openapi3.T {
 }
 
 func TestResponsesMatchTheOpenAPIFile(t *testing.T) {
-	r := newRig(t, "one", "two", "three", "four")
-	start := time.Now().Add(-time.Minute)
-	r.poll(t, "one", heldBy(7, "plexsphere-1", start, true))
-	ended := heldBy(8, "psql", start, true).Changes[0]
-	ended.End = time.Now()
-	r.poll(t, "two", free(ended))
-	failed := free()
-	failed.Err = errors.New("refused")
-	r.poll(t, "three", failed)
-
+	r := startWithEachState(t)
 	doc := document(t, r)
 	router, err := gorillamux.NewRouter(doc)
 	if err != nil {
@@ -51,7 +40,7 @@ func TestResponsesMatchTheOpenAPIFile(t *testing.T) {
 	requested := make(map[string]bool)
 	for query, status := range map[string]int{
 		"/api/v1/locks": 200,
-		"/api/v1/locks?target=one&datname=db&lock=leader":                 200,
+		"/api/v1/locks?target=one&datname=postgres&lock=leader":           200,
 		"/api/v1/locks?target=nobody":                                     200,
 		"/api/v1/locks?pid=7":                                             400,
 		"/api/v1/terms":                                                   200,
@@ -95,7 +84,7 @@ func TestResponsesMatchTheOpenAPIFile(t *testing.T) {
 
 // Fields that JSON omits if they are empty must be optional in the schema.
 func TestSchemasMatchTheGoTypes(t *testing.T) {
-	doc := document(t, newRig(t))
+	doc := document(t, startWithoutLeader(t))
 	response := func(path string) *openapi3.Schema {
 		return doc.Paths.Value(path).Get.Responses.Status(http.StatusOK).Value.Content["application/json"].Schema.Value
 	}
@@ -135,7 +124,7 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 }
 
 func TestAPIAcceptsExactlyTheDocumentedParameters(t *testing.T) {
-	r := newRig(t)
+	r := startWithoutLeader(t)
 	for path, item := range document(t, r).Paths.Map() {
 		var names []string
 		for _, parameter := range item.Get.Parameters {

@@ -1,0 +1,106 @@
+// Package exporter_test checks a running leader-exporter with a browser, and against its OpenAPI file.
+package exporter_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
+)
+
+const (
+	patience = 30 * time.Second
+	program  = ".cache/leader-exporter" // in the repository
+	root     = "../.."
+)
+
+func TestMain(m *testing.M) {
+	if out, err := exec.Command("go", "-C", root, "build", "-o", program, "./cmd/leader-exporter").
+		CombinedOutput(); err != nil {
+		fmt.Printf("%v\n%s", err, out)
+		os.Exit(1)
+	}
+	pgtest.Main(m)
+}
+
+// exporter is a running leader-exporter.
+type exporter struct {
+	url string
+	log syncbuf.Buffer
+}
+
+// startExporter runs it on a free port until the test ends. Set the database in the environment or with a flag.
+func startExporter(t *testing.T, flags ...string) *exporter {
+	t.Helper()
+	return startExporterUntil(t, t.Context(), flags...)
+}
+
+// startExporterUntil runs it until ctx ends, which must happen before the cleanup of the test.
+func startExporterUntil(t *testing.T, ctx context.Context, flags ...string) *exporter {
+	t.Helper()
+	e := new(exporter)
+	cmd := exec.CommandContext(ctx, filepath.Join(root, program), append([]string{
+		"--web.listen-address=127.0.0.1:0", "--poll.interval=20ms", "--poll.max-duty-cycle=1",
+	}, flags...)...)
+	cmd.Stderr, cmd.WaitDelay = &e.log, patience
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	process, err := child.Start(cmd, syscall.SIGKILL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if <-process.Done(); !cmd.ProcessState.Success() {
+			t.Errorf("%v:\n%s", cmd.ProcessState, &e.log)
+		}
+	})
+	pgtest.Eventually(t, patience, "the exporter listens", func() (bool, string) {
+		found := regexp.MustCompile(`address=(127\.0\.0\.1:\d+)`).FindStringSubmatch(e.log.String())
+		if found != nil {
+			e.url = "http://" + found[1]
+		}
+		return found != nil, e.log.String()
+	})
+	return e
+}
+
+// request returns the exporter's response, or status 502 if there is none.
+func (e *exporter) request(method, path string) *httptest.ResponseRecorder {
+	response := httptest.NewRecorder()
+	proxy := httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL = r.In.URL }}
+	proxy.ServeHTTP(response, httptest.NewRequest(method, e.url+path, nil))
+	return response
+}
+
+func (e *exporter) get(path string) *httptest.ResponseRecorder {
+	return e.request(http.MethodGet, path)
+}
+
+func (e *exporter) awaitBody(t *testing.T, path, want string) {
+	t.Helper()
+	pgtest.Eventually(t, patience, want, func() (bool, string) {
+		body := e.get(path).Body.String()
+		return strings.Contains(body, want), body
+	})
+}
+
+func newFile(t *testing.T, content string) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
