@@ -25,7 +25,7 @@ include release/release.mk
 # The parts of "make test" and "make test-long", in order. Those that fail fastest come first.
 TESTS := test-setup test-lint-and-unit
 LONG_TESTS := test-long-setup test-faults test-chaos test-soak-and-plugin test-ha test-load test-pages \
-	test-episodes test-rules-3 test-bench test-packages test-release test-matrix
+	test-compat test-episodes test-rules-3 test-bench test-packages test-release test-matrix
 
 .DEFAULT_GOAL := help
 
@@ -239,6 +239,16 @@ plugin-backend:
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -shuffle=on -count=1 $(PLUGIN_PACKAGES)
 	$(PLUGIN_ENV) CGO_ENABLED=1 $(GO) -C $(PLUGIN) test -race -vet=off -shuffle=on -count=1 $(PLUGIN_RACE)
 
+# With the plugin's flags, these tests reuse what "make build" and "make test-plugin" have compiled.
+COMPAT = $(PLUGIN_ENV) $(TIMED) $(GO) -C dev/compat $(LONG) -vet=off -timeout 20m -run '^TestCompat'
+
+test-compat: bin/apidiff ## Check that the API, commands, metrics and history of each release still work
+	@$(COMPAT)
+
+.PHONY: add-release
+add-release: bin/apidiff ## Record the checkout as the release VERSION, for test-compat
+	@$(COMPAT) -add '$(VERSION)'
+
 # Set GRAFANA_URL, GRAFANA_USER, GRAFANA_PASSWORD, LEADER_EXPORTER_URL and PROMETHEUS_URL. The Grafana server must be
 # able to reach the last two, and must have the plugin installed. The pictures are written to .cache/grafana.
 .PHONY: test-grafana
@@ -286,6 +296,10 @@ lint-release: bin/golangci-lint
 bin/golangci-lint: tools/go.mod tools/go.sum
 	@echo "building golangci-lint; this takes a few minutes, but only once"
 	$(GO) -C tools build -p 2 -o ../$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+	@touch $@
+
+bin/apidiff: tools/go.mod tools/go.sum
+	$(GO) -C tools build -o ../$@ golang.org/x/exp/cmd/apidiff
 	@touch $@
 
 bin/benchstat: tools/go.mod tools/go.sum

@@ -1,0 +1,152 @@
+//go:build long
+
+package compat_test
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
+)
+
+// deployment has the URLs of an exporter, and of the leader that it watches.
+type deployment struct{ exporter, replica string }
+
+// deploy builds both commands, puts them and apidiff on the PATH, and starts them.
+func deploy(t *testing.T) deployment {
+	t.Helper()
+	bin, db := t.TempDir(), pgtest.Database(t)
+	run(t, root, "go", "build", "-o", bin, "./cmd/leader-exporter", "./cmd/plexsphere-demo")
+	tools, err := filepath.Abs(root + "/bin")
+	must(t, err)
+	if t.Failed() {
+		t.FailNow()
+	}
+	t.Setenv("PATH", bin+":"+tools+":"+os.Getenv("PATH"))
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	t.Setenv("PLEXSPHERE_DSN", db.DSN)
+	var d deployment
+	d.replica, _ = serve(t, "plexsphere-demo", "replica", "--name=api", "--loop-interval=1s")
+	d.exporter, _ = serveHistory(t, t.TempDir()+"/history")
+	await(t, d.exporter+"/metrics", `\nleader_lock_led{.*} 1`)
+	await(t, d.replica+"/metrics", `\nplexsphere_background_loop_last_success_timestamp_seconds{.*} [1-9]`)
+	return d
+}
+
+// start runs a program until stop is called or the test ends. It must then exit with 0.
+func start(t *testing.T, args ...string) (log *syncbuf.Buffer, stop func()) {
+	t.Helper()
+	cmd, log := exec.Command(args[0], args[1:]...), new(syncbuf.Buffer)
+	cmd.Stdout, cmd.Stderr = log, log
+	process, err := child.Start(cmd, syscall.SIGKILL)
+	must(t, err)
+	stop = sync.OnceFunc(func() {
+		defer time.AfterFunc(patience, func() { cmd.Process.Kill() }).Stop()
+		cmd.Process.Signal(syscall.SIGTERM)
+		if <-process.Done(); !cmd.ProcessState.Success() {
+			t.Errorf("%s: %v\n%s", args[0], cmd.ProcessState, log)
+		}
+	})
+	t.Cleanup(stop)
+	return log, stop
+}
+
+func serve(t *testing.T, args ...string) (url string, stop func()) {
+	t.Helper()
+	log, stop := start(t, append(args, "--web.listen-address=127.0.0.1:0")...)
+	var found []string
+	pgtest.Eventually(t, patience, args[0]+" listens", func() (bool, string) {
+		found = matches(`address=(127\.0\.0\.1:\d+)`, log.String())
+		return found != nil, log.String()
+	})
+	return "http://" + found[0], stop
+}
+
+func serveHistory(t *testing.T, path string) (url string, stop func()) {
+	t.Helper()
+	return serve(t, "leader-exporter", "--config.file=testdata/input/c.yml", "--history.path="+path, keepAll,
+		"--poll.interval=100ms", "--poll.max-duty-cycle=1", "--web.enable-lifecycle", "--web.enable-pprof")
+}
+
+func get(t *testing.T, url string) string {
+	t.Helper()
+	response, err := http.Get(url)
+	must(t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	must(t, err)
+	return string(body)
+}
+
+func await(t *testing.T, url, pattern string) {
+	t.Helper()
+	pgtest.Eventually(t, patience, pattern, func() (bool, string) {
+		body := get(t, url)
+		return regexp.MustCompile(pattern).MatchString(body), body
+	})
+}
+
+// matches returns the first group of each match, sorted and without duplicates.
+func matches(pattern, text string) (found []string) {
+	for _, match := range regexp.MustCompile("(?m)"+pattern).FindAllStringSubmatch(text, -1) {
+		found = append(found, match[1])
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+func (d deployment) checkCommands(t *testing.T, release string) {
+	folder := t.TempDir()
+	must(t, os.CopyFS(folder, os.DirFS("testdata/input")))
+	for _, command := range lines(read(t, release, "commands.txt")) {
+		run(t, folder, strings.Fields(strings.ReplaceAll(command, "URL", d.exporter))...)
+	}
+}
+
+func (d deployment) checkRoutes(t *testing.T, release string) {
+	for _, route := range lines(read(t, release, "routes.txt")) {
+		method, path, _ := strings.Cut(route, " ")
+		request, err := http.NewRequest(method, d.exporter+path, nil)
+		must(t, err)
+		response, err := (&http.Client{Timeout: patience}).Do(request)
+		must(t, err)
+		if response.Body.Close(); response.StatusCode != http.StatusOK {
+			t.Errorf("%s: %s", route, response.Status)
+		}
+	}
+}
+
+// checkNothingIsUnlisted keeps the two lists that people write complete, so that a release needs no work on them.
+func (d deployment) checkNothingIsUnlisted(t *testing.T) {
+	var listed string
+	for _, folder := range append(glob(t, "testdata/releases/*"), "testdata/next") {
+		listed += read(t, folder, "commands.txt") + read(t, folder, "routes.txt")
+	}
+	offered := matches(`^  (/\S+):$`, get(t, d.exporter+"/api/v1/openapi.yaml"))
+	for _, program := range []string{"leader-exporter", "plexsphere-demo"} {
+		help := run(t, ".", program, "--help")
+		_, commands, _ := strings.Cut(help, "Commands:")
+		for _, command := range matches(`^  ([a-z][a-z-]+) `, commands) {
+			offered = append(offered, command)
+			help += run(t, ".", program, command, "--help")
+		}
+		offered = append(offered, matches(`^  (?:-\w,|   ) (--\S+)`, help)...)
+	}
+	for _, name := range offered {
+		if !regexp.MustCompile(" " + regexp.QuoteMeta(name) + `[\s=?]`).MatchString(listed) {
+			t.Errorf("add a line with %s to a list in dev/compat/testdata/next", name)
+		}
+	}
+}

@@ -1,0 +1,15 @@
+// Package compat tests that everything a release offered still works. "make test-compat" runs it.
+//
+// testdata/releases has a folder for each release, which "make add-release" writes. Never change one:
+//
+//	main.api, plugin.api   the exported Go API of both modules, in the format of apidiff
+//	conflicts.txt          Go names that a later release declares differently; only the first release has this file
+//	examples/              the Go examples and the example programs
+//	commands.txt           command lines that succeed in testdata/input; URL stands for a running exporter
+//	routes.txt             requests that get status 200
+//	metrics.txt            the metrics of the exporter and of a replica, with their types
+//	alerts.txt, files.txt  the names of rules, and shipped paths
+//	history, terms.jsonl   a history file, and what the command terms printed for it
+//
+// testdata/next has the commands and routes that are not released yet.
+package compat

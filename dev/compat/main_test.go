@@ -1,0 +1,119 @@
+//go:build long
+
+package compat_test
+
+import (
+	"context"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+)
+
+const (
+	root     = "../.."
+	module   = "github.com/plexsphere/leader-exporter"
+	patience = time.Minute
+)
+
+var add = flag.String("add", "", "record the checkout as this release") //nolint:gochecknoglobals // a flag
+
+func TestMain(m *testing.M) { pgtest.Main(m) }
+
+// The test records the checkout as if it were a release, and compares each real release with that record.
+func TestCompatWithEachRelease(t *testing.T) {
+	d := deploy(t)
+	today := record(t, d)
+	for _, release := range glob(t, "testdata/releases/*") {
+		t.Run(filepath.Base(release), func(t *testing.T) {
+			t.Run("api", func(t *testing.T) { checkAPI(t, release, today) })
+			t.Run("lists", func(t *testing.T) { checkLists(t, release, today) })
+			t.Run("commands", func(t *testing.T) { d.checkCommands(t, release) })
+			t.Run("routes", func(t *testing.T) { d.checkRoutes(t, release) })
+			t.Run("history", func(t *testing.T) { checkHistory(t, release) })
+			t.Run("examples", func(t *testing.T) { checkExamples(t, release) })
+		})
+	}
+	t.Run("next", func(t *testing.T) {
+		d.checkCommands(t, today)
+		d.checkRoutes(t, today)
+		d.checkNothingIsUnlisted(t)
+		checkHistory(t, today)
+	})
+	if *add != "" && !t.Failed() {
+		folder := "testdata/releases/" + *add
+		must(t, os.Mkdir(folder, 0o755)) // fails if the release exists
+		must(t, os.CopyFS(folder, os.DirFS(today)))
+		for _, list := range glob(t, "testdata/next/*") {
+			write(t, list, "")
+		}
+	}
+}
+
+func checkLists(t *testing.T, release, today string) {
+	for _, list := range []string{"metrics.txt", "alerts.txt", "files.txt"} {
+		offered := lines(read(t, today, list))
+		if list == "alerts.txt" { // docs/upgrade.md says what replaces these
+			offered = append(offered, "BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed")
+		}
+		for _, line := range lines(read(t, release, list)) {
+			if !slices.Contains(offered, line) {
+				t.Errorf("%s: %s is gone", list, line)
+			}
+		}
+	}
+}
+
+// run runs a program in a folder and returns its standard output. After a failure, the test goes on.
+func run(t *testing.T, folder string, args ...string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // enough to compile the plugin
+	defer cancel()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Dir, cmd.Stderr = folder, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Errorf("%s: %v\n%s%s", strings.Join(args, " "), err, out, &stderr)
+	}
+	return string(out)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t *testing.T, path ...string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(path...))
+	must(t, err)
+	return string(content)
+}
+
+func write(t *testing.T, path, content string) {
+	t.Helper()
+	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	must(t, os.WriteFile(path, []byte(content), 0o644))
+}
+
+func glob(t *testing.T, pattern string) []string {
+	t.Helper()
+	paths, err := filepath.Glob(pattern)
+	if len(paths) == 0 {
+		t.Fatalf("nothing matches %s: %v", pattern, err)
+	}
+	return paths
+}
+
+func lines(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
+}

@@ -1,0 +1,38 @@
+//go:build long
+
+package compat_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// record writes what the checkout offers into a new folder.
+func record(t *testing.T, d deployment) (folder string) {
+	t.Helper()
+	folder = t.TempDir()
+	must(t, os.CopyFS(folder, os.DirFS("testdata/next")))
+	var files string
+	for _, name := range lines(run(t, root, "git", "ls-files", "--cached", "--others", "--exclude-standard")) {
+		if _, err := os.Stat(filepath.Join(root, name)); err == nil && !strings.Contains(name, "/testdata/") &&
+			!strings.Contains(name, "/templates/") {
+			files += name + "\n"
+		}
+	}
+	for name, list := range map[string][]string{
+		"metrics.txt": matches(`^# TYPE (.*)`, get(t, d.exporter+"/metrics")+get(t, d.replica+"/metrics")),
+		"alerts.txt":  matches(`- (?:alert|record): "?([\w:]+)`, run(t, ".", "leader-exporter", "rules")),
+		"files.txt":   matches(`^((?:alerts|api|dashboards|deploy)/.*\.(?:ya?ml|json)|docs/runbooks/.*)$`, files),
+	} {
+		write(t, filepath.Join(folder, name), strings.Join(list, "\n")+"\n")
+	}
+	for _, name := range matches(`^(.*/example(?:_\w+)?_test\.go|examples/.*\.go|examples/README\.md)$`, files) {
+		write(t, filepath.Join(folder, "examples", strings.TrimPrefix(name, "examples/")), read(t, root, name))
+	}
+	recordAPI(t, root, module, folder+"/main.api")
+	recordAPI(t, root+"/grafana-plugin", module+"/grafana-plugin/pkg", folder+"/plugin.api")
+	t.Run("record a history", func(t *testing.T) { recordHistory(t, folder) })
+	return folder
+}

@@ -1,0 +1,1 @@
+basic_auth: {username: reader, password: example}

@@ -1,0 +1,1 @@
+http_server_config: {http2: false}
