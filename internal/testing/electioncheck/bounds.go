@@ -37,9 +37,9 @@ func (c *checker) checkBound(rule string, r *replica, f *period, all periods, si
 		}
 		if s.to > limit+c.slack {
 			does := map[string]string{"H5": "leads", "H6": "holds the lock"}[rule]
-			v := c.addViolation(rule, limit, "%s %s for %v after the fault %q, want at most %v", r.name, does, s.to-since,
+			v := &Violation{Rule: rule, Replica: r.name, Fault: f.Fault, From: since, To: s.to}
+			c.addDetailed(v, limit, "%s %s for %v after the fault %q, want at most %v", r.name, does, s.to-since,
 				f.Fault, limit-since)
-			v.Replica, v.Fault, v.From, v.To = r.name, f.Fault, since, s.to
 		}
 		return s.to - since
 	}
@@ -81,8 +81,8 @@ func (c *checker) checkFreeLock(r *replica) {
 	for _, s := range append(busy, &period{from: c.end, to: c.end}) {
 		c.report.LongestFree = max(c.report.LongestFree, s.from-free)
 		if s.from > free+c.interval+c.slack {
-			v := c.addViolation("H7", free, "the lock is free for %v although %s is healthy", s.from-free, r.name)
-			v.Replica, v.From, v.To = r.name, free, s.from
+			v := &Violation{Rule: "H7", Replica: r.name, From: free, To: s.from}
+			c.addDetailed(v, free, "the lock is free for %v although %s is healthy", s.from-free, r.name)
 		}
 		if s.from > free {
 			c.freeAfter[grants] = true

@@ -95,12 +95,15 @@ func (v *Violation) Error() string {
 	return fmt.Sprintf("%s at %s (%v): %s", v.Rule, v.At.Format(time.StampMicro), v.since, v.Text)
 }
 
-func (c *checker) addViolation(rule string, at time.Duration, format string, args ...any) *Violation {
-	v := &Violation{Rule: rule, At: c.start.Add(at), Text: fmt.Sprintf(format, args...), since: at}
-	if c.violations[rule]++; c.violations[rule] <= maxPerRule {
+func (c *checker) addViolation(rule string, at time.Duration, format string, args ...any) {
+	c.addDetailed(&Violation{Rule: rule}, at, format, args...)
+}
+
+func (c *checker) addDetailed(v *Violation, at time.Duration, format string, args ...any) {
+	if c.violations[v.Rule]++; c.violations[v.Rule] <= maxPerRule {
+		v.At, v.since, v.Text = c.start.Add(at), at, fmt.Sprintf(format, args...)
 		c.errs = append(c.errs, v)
 	}
-	return v
 }
 
 // intervals returns the length of n check intervals.
