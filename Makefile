@@ -247,6 +247,7 @@ test-compat: bin/apidiff ## Check that the API, commands, metrics and history of
 
 .PHONY: add-release
 add-release: bin/apidiff ## Record the checkout as the release VERSION, for test-compat
+	@[ '$(origin VERSION)' != file ] || { echo 'name the release: make add-release VERSION=v0.1.0'; exit 1; }
 	@$(COMPAT) -add '$(VERSION)'
 
 # Set GRAFANA_URL, GRAFANA_USER, GRAFANA_PASSWORD, LEADER_EXPORTER_URL and PROMETHEUS_URL. The Grafana server must be

@@ -21,10 +21,8 @@ func checkExamples(t *testing.T, release string) {
 	for _, path := range programs {
 		db, program, source := pgtest.Database(t), t.TempDir()+"/main", read(t, path)
 		conn := db.Connect(t)
-		for _, sql := range matches("(?s)```sql\n(.*?)```", read(t, release, "examples/README.md")) {
-			_, err := conn.Exec(t.Context(), sql)
-			must(t, err)
-		}
+		_, err := conn.Exec(t.Context(), read(t, release, "examples/schema.sql"))
+		must(t, err)
 		write(t, program+".go", regexp.MustCompile(`"\w*:9090"`).ReplaceAllString(source, `"127.0.0.1:0"`))
 		run(t, ".", "go", "build", "-ldflags=-s", "-o", program, program+".go")
 		t.Setenv("DATABASE_URL", db.DSN)

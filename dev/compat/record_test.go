@@ -28,9 +28,11 @@ func record(t *testing.T, d deployment) (folder string) {
 	} {
 		write(t, filepath.Join(folder, name), strings.Join(list, "\n")+"\n")
 	}
-	for _, name := range matches(`^(.*/example(?:_\w+)?_test\.go|examples/.*\.go|examples/README\.md)$`, files) {
+	for _, name := range matches(`^(.*/example(?:_\w+)?_test\.go|examples/.*\.go)$`, files) {
 		write(t, filepath.Join(folder, "examples", strings.TrimPrefix(name, "examples/")), read(t, root, name))
 	}
+	tables := matches("(?s)```sql\n(.*?)```", read(t, root, "examples/README.md"))
+	write(t, folder+"/examples/schema.sql", strings.Join(tables, ""))
 	recordAPI(t, root, module, folder+"/main.api")
 	recordAPI(t, root+"/grafana-plugin", module+"/grafana-plugin/pkg", folder+"/plugin.api")
 	t.Run("record a history", func(t *testing.T) { recordHistory(t, folder) })
