@@ -32,6 +32,7 @@ nav:
       - performance-details.md
   - Run it:
       - maintenance.md
+      - upgrade.md
       - troubleshooting.md
       - alerts.md
       - dashboards.md
