@@ -55,19 +55,18 @@ func checkHistory(t *testing.T, release string) {
 	requireTerms(t, want, printTerms(t, "--history.path="+path))
 }
 
-// requireTerms compares lines of JSON. It ignores the fields that the release never printed.
+// requireTerms compares lines of JSON. It ignores the fields that the release did not print, but a term without an
+// end must not get one.
 func requireTerms(t *testing.T, want, got string) {
 	t.Helper()
 	var terms [2][]map[string]any
-	released := make(map[string]any)
 	for i, text := range []string{want, got} {
-		for _, line := range lines(text) {
+		for n, line := range lines(text) {
 			var term map[string]any
 			must(t, json.Unmarshal([]byte(line), &term))
-			if i == 0 {
-				maps.Copy(released, term)
+			if n < len(terms[0]) {
+				maps.DeleteFunc(term, func(field string, _ any) bool { return terms[0][n][field] == nil && field != "end" })
 			}
-			maps.DeleteFunc(term, func(field string, _ any) bool { return released[field] == nil })
 			terms[i] = append(terms[i], term)
 		}
 	}

@@ -76,10 +76,17 @@ func startExporterUntil(t *testing.T, ctx context.Context, flags ...string) *exp
 	return e
 }
 
-// request returns the exporter's response, or status 502 if there is none.
+// request returns the exporter's response, or status 502 if there is none. Of a stream, it returns the headers.
 func (e *exporter) request(method, path string) *httptest.ResponseRecorder {
 	response := httptest.NewRecorder()
 	proxy := httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL = r.In.URL }}
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if strings.HasPrefix(r.Header.Get("Content-Type"), "text/event-stream") {
+			r.Body.Close()
+			r.Body = http.NoBody
+		}
+		return nil
+	}
 	proxy.ServeHTTP(response, httptest.NewRequest(method, e.url+path, nil))
 	return response
 }
