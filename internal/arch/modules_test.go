@@ -26,14 +26,20 @@ func required(t *testing.T, path string) map[string]string {
 func TestMainModuleRequiresOnlyWhatItShips(t *testing.T) {
 	// Two small libraries for tests are the exceptions.
 	needed := map[string]bool{"github.com/google/go-cmp": true, "github.com/rogpeppe/go-internal": true}
-	for _, p := range goList(t, "-deps", "./cmd/...") {
+	shipped := []string{"-deps"}
+	for _, p := range goList(t, "./...") {
+		if !strings.Contains(p.ImportPath, "/internal/") && !strings.Contains(p.ImportPath, "/examples/") {
+			shipped = append(shipped, p.ImportPath)
+		}
+	}
+	for _, p := range goList(t, shipped...) {
 		if p.Module != nil {
 			needed[p.Module.Path] = true
 		}
 	}
 	for path, version := range required(t, "go.mod") {
 		if !needed[path] && !strings.HasSuffix(version, "// indirect") {
-			t.Errorf("go.mod requires %s, which no command needs: move the code that uses it to dev", path)
+			t.Errorf("go.mod requires %s, which no public package needs: move the code that uses it to dev", path)
 		}
 	}
 }
