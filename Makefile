@@ -89,7 +89,8 @@ test-dev:
 # Long tests are in files with the build tag long. The prefix of a test's name determines the part that runs it.
 LONG = test -tags long -count=1
 # The folders with a test whose name has this prefix: $(call folders_with,Load)
-folders_with = $(shell grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=dev \
+# A second argument names another module.
+folders_with = $(shell cd ./$2 && grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=dev \
 	'^func Test($1)' . | xargs -n 1 dirname | sort -u)
 
 # These tests measure times, so nothing else runs beside them. go test prints their results only if it runs in the
@@ -145,7 +146,7 @@ test-release:
 # tests. They run alone: beside a compiler, the many replicas cannot connect to PostgreSQL within half a second.
 test-pages:
 	@$(TIMED) $(GO) $(LONG) -p 1 -v -run '^Test(Pages|Long)' $(call folders_with,Pages|Long)
-	@tools/timed.sh "$@ in dev" $(GO) -C dev $(LONG) -p 1 -v -run '^TestLong' ./...
+	@tools/timed.sh "$@ in dev" $(GO) -C dev $(LONG) -p 1 -v -run '^TestLong' $(call folders_with,Long,dev)
 
 test-episodes: ## Inject gaps, overlaps and crashes, and print what the alerts say about each
 	@tools/setup.sh go postgresql prometheus alertmanager

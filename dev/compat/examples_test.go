@@ -4,6 +4,7 @@ package compat_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -14,7 +15,8 @@ import (
 
 // checkExamples runs the Go examples. Each example program must lead, and end without an error.
 func checkExamples(t *testing.T, release string) {
-	if out := run(t, release+"/examples", "go", "test", "-vet=off", "-v", "./..."); !strings.Contains(out, "PASS: Ex") {
+	user := userModule(t, release+"/examples")
+	if out := run(t, user, "go", "test", "-vet=off", "-v", "./..."); !strings.Contains(out, "PASS: Ex") {
 		t.Errorf("no example has passed:\n%s", out)
 	}
 	programs, _ := filepath.Glob(release + "/examples/*/main.go") // the first release has none
@@ -24,7 +26,7 @@ func checkExamples(t *testing.T, release string) {
 		_, err := conn.Exec(t.Context(), read(t, release, "examples/schema.sql"))
 		must(t, err)
 		write(t, program+".go", regexp.MustCompile(`"\w*:9090"`).ReplaceAllString(source, `"127.0.0.1:0"`))
-		run(t, ".", "go", "build", "-ldflags=-s", "-o", program, program+".go")
+		run(t, user, "go", "build", "-ldflags=-s", "-o", program, program+".go")
 		t.Setenv("DATABASE_URL", db.DSN)
 		log, stop := start(t, program)
 		works := `SELECT count(*) > 0 FROM pg_locks JOIN pg_stat_activity USING (pid)
@@ -38,4 +40,17 @@ func checkExamples(t *testing.T, release string) {
 		})
 		stop()
 	}
+}
+
+// userModule copies source files into a new module that requires the checkout and its dependencies.
+func userModule(t *testing.T, source string) (folder string) {
+	t.Helper()
+	folder = t.TempDir()
+	must(t, os.CopyFS(folder, os.DirFS(source)))
+	write(t, folder+"/go.mod", read(t, root, "go.mod"))
+	write(t, folder+"/go.sum", read(t, root, "go.sum"))
+	checkout, err := filepath.Abs(root)
+	must(t, err)
+	run(t, folder, "go", "mod", "edit", "-module=user", "-require="+module+"@v0.0.0", "-replace="+module+"="+checkout)
+	return folder
 }

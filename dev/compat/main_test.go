@@ -45,6 +45,9 @@ func TestCompatWithEachRelease(t *testing.T) {
 		d.checkRoutes(t, today)
 		d.checkNothingIsUnlisted(t)
 		checkHistory(t, today)
+		if *add != "" { // otherwise the tests of the main module have run them
+			checkExamples(t, today)
+		}
 	})
 	if *add != "" && !t.Failed() {
 		folder := "testdata/releases/" + *add
