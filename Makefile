@@ -189,7 +189,7 @@ test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
 		LEADER_EXPORTER_PG_BIN=$$bin LEADER_EXPORTER_PG_MAJOR=$$major CGO_ENABLED=1 tools/timed.sh "$@ on $$major" \
 			$(GO) test -race -shuffle=on -count=1 $(MATRIX_FLAGS) $(MATRIX_PACKAGES:=/...); \
 		LEADER_EXPORTER_PG_BIN=$$bin LEADER_EXPORTER_PG_MAJOR=$$major tools/timed.sh "$@ on $$major: the guard" \
-			$(GO) $(LONG) -run '^TestLong' ./internal/proof; \
+			$(GO) $(LONG) -run '^TestLongGuard' ./internal/proof; \
 	done
 
 # The Grafana plugin is a separate module. Its folders are listed here, because node_modules also contains Go code. The

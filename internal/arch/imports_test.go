@@ -91,6 +91,7 @@ func mayImport() map[string][]string {
 			"internal/cli", "internal/input", "internal/testing/faultproxy", "internal/testing/pgserver",
 			"leader", "lockkey",
 		},
+		"internal/proof/replica":         {"leader", "lockkey"},
 		"internal/pgconnect":             nil,
 		"internal/safesql":               nil,
 		"internal/testing/selfsigned":    nil,

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -21,5 +22,22 @@ func TestLongGuardLetsNoLateTransactionCommit(t *testing.T) {
 	t.Logf("\n%s", table(results))
 	if err := verdict(results); err != nil {
 		t.Error(err)
+	}
+}
+
+// HEAD stands for the release, because a shallow clone has no other commit. A handover ends only when the other replica
+// has committed.
+func TestLongReplicaOfAReleaseLeadsInTurns(t *testing.T) {
+	mixed, err := buildRelease(t.Context(), "HEAD", t.TempDir())
+	if errors.Is(err, errNoCommit) {
+		t.Skip(err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := plan{transactions: 200, handovers: 3, interval: 250 * time.Millisecond}
+	r, err := try(t.Context(), pgtest.Database(t).DSN, mixed, p, t.Output())
+	if err != nil || r.late > 0 || r.term <= p.handovers {
+		t.Errorf("%+v after %d handovers: %v", r.tally, p.handovers, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,9 @@ Three replicas write to a PostgreSQL server. The leader loses its session at
 random moments and does not hear of it. A transaction is late if it commits
 after the first one of a later term.
 
+In a last run, a replica of this checkout and one of an earlier release take
+the lock from each other in turns.
+
 It exits with 0 if no late transaction committed with the guard of package
 leader, and with 1 otherwise.`
 
@@ -39,22 +43,18 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	const failed, usage = 1, 2
 	code := usage
 	var p plan
-	var dsn string
+	var dsn, release string
 	root := &cobra.Command{Use: "proof", Long: help, RunE: func(*cobra.Command, []string) error {
 		if p.transactions < 1 || p.handovers < 1 || p.interval < time.Millisecond {
 			return errors.New("want at least one transaction, one handover and 1ms")
 		}
 		code = failed
-		results, err := compare(ctx, cmp.Or(dsn, input.Variable("DSN")), ways(), p, stderr)
-		if err != nil {
-			return err
-		}
-		fmt.Fprint(stdout, table(results))
-		return verdict(results)
+		return prove(ctx, cmp.Or(dsn, input.Variable("DSN")), release, p, stdout, stderr)
 	}}
 	root.Flags().StringVar(&dsn, "dsn", "", "`URL` of a database. It must lead directly to the server, over TCP. The "+
 		"program creates the schema "+schema+" there and drops it at the end. Default: the environment variable DSN, or a "+
 		"server that the program starts.")
+	root.Flags().StringVar(&release, "release", lastRelease, "The `commit` of the earlier release.")
 	root.Flags().IntVar(&p.transactions, "transactions", 10000, "How many transactions commit in each way, at least.")
 	root.Flags().IntVar(&p.handovers, "handovers", 50, "How often the leader loses its session in each way.")
 	root.Flags().DurationVar(&p.interval, "interval", 250*time.Millisecond, "Time between two checks of a replica.")
@@ -63,6 +63,30 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return code
 	}
 	return 0
+}
+
+// prove tries all ways, prints the table and returns the verdict.
+func prove(ctx context.Context, dsn, release string, p plan, stdout, progress io.Writer) error {
+	folder, err := os.MkdirTemp("", "leader-proof-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(folder) }()
+	all, note := ways(), ""
+	switch mixed, err := buildRelease(ctx, release, folder); {
+	case errors.Is(err, errNoCommit):
+		note = fmt.Sprintf("\nThe row with release %s is left out: %v.\n", release, err)
+	case err != nil:
+		return err
+	default:
+		all = append(all, mixed)
+	}
+	results, err := compare(ctx, dsn, all, p, progress)
+	if err != nil {
+		return err
+	}
+	fmt.Fprint(stdout, table(results), note)
+	return verdict(results)
 }
 
 // compare tries the ways in the database, or on a server of its own without a dsn.

@@ -16,7 +16,7 @@ func TestProofComparesAllWaysAndLeavesNothingBehind(t *testing.T) {
 	db := pgtest.Database(t)
 	t.Setenv("DSN", db.DSN)
 	var stdout bytes.Buffer
-	args := []string{"--transactions=200", "--handovers=2", "--interval=100ms"}
+	args := []string{"--transactions=200", "--handovers=2", "--interval=100ms", "--release=absent"}
 	if code := run(t.Context(), args, &stdout, t.Output()); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
@@ -24,6 +24,9 @@ func TestProofComparesAllWaysAndLeavesNothingBehind(t *testing.T) {
 		if !strings.Contains(stdout.String(), "\n| "+w.name+" | ") {
 			t.Errorf("no line for %s in\n%s", w.name, &stdout)
 		}
+	}
+	if got := stdout.String(); !strings.Contains(got, "release absent is left out") || strings.Contains(got, "in turns") {
+		t.Errorf("want a note instead of a line for the release in\n%s", got)
 	}
 	var left int
 	err := db.Connect(t).QueryRow(t.Context(), "SELECT count(*) FROM pg_namespace WHERE nspname = $1", schema).Scan(&left)

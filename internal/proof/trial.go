@@ -66,14 +66,14 @@ func try(ctx context.Context, dsn string, w way, p plan, progress io.Writer) (r 
 	defer t.running.Wait()
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	for range replicas {
+	for _, campaign := range w.members() {
 		member, err := t.newReplica(config.Copy())
 		if err != nil {
 			return r, err
 		}
 		t.running.Go(func() {
 			defer member.close()
-			if err := w.campaign(ctx, member); err != nil {
+			if err := campaign(ctx, member); err != nil {
 				stop(err)
 			}
 		})
@@ -158,15 +158,19 @@ func (r *replica) close() {
 	r.lockPool.Close()
 }
 
+// beginTerm records that the replica leads, and returns the number of its term.
+func (r *replica) beginTerm() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.terms++
+	r.leader = r
+	return r.terms
+}
+
 // lead writes in a new term, in the background. The writers go on for a while after the end of the term, as if they had
 // not heard of it.
 func (r *replica) lead(term context.Context, transact transact) {
-	r.mu.Lock()
-	r.terms++
-	r.leader = r
-	number := r.terms
-	r.mu.Unlock()
-
+	number := r.beginTerm()
 	r.stopWriters()
 	deaf := context.WithoutCancel(term)
 	writing, stop := context.WithCancel(deaf)

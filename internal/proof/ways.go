@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -16,8 +17,20 @@ import (
 type way struct {
 	name      string
 	isGuarded bool
-	// campaign takes part in the election until ctx ends. It calls r.lead at the start of each term.
-	campaign func(ctx context.Context, r *replica) error
+	campaign  campaign
+	rival     campaign // optional: a replica of another kind
+}
+
+// campaign takes part in the election until ctx ends. It calls r.lead or r.beginTerm at the start of each term.
+type campaign func(ctx context.Context, r *replica) error
+
+// members returns the replicas of the election. With a rival there are only two, so that each handover goes from one
+// kind to the other.
+func (w way) members() []campaign {
+	if w.rival != nil {
+		return []campaign{w.campaign, w.rival}
+	}
+	return slices.Repeat([]campaign{w.campaign}, replicas)
 }
 
 // transact runs fn in a transaction.
