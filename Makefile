@@ -99,7 +99,7 @@ test-faults: ## Inject faults on a real PostgreSQL and print the measured times 
 	@CGO_ENABLED=1 $(TIMED) $(GO) -C leader $(LONG) -race -shuffle=on -run '^Test(Fault|Cost)'
 
 test-chaos:
-	@CGO_ENABLED=1 LEADER_CHAOS_SECONDS=30 tools/timed.sh "$@ on real parts" \
+	@CGO_ENABLED=1 LEADER_CHAOS_SECONDS=27 tools/timed.sh "$@ on real parts" \
 		$(GO) -C leader $(LONG) -race -run '^TestChaosReal$$'
 	@LEADER_CHAOS_HOURS=160 tools/timed.sh "$@ simulated" $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
 

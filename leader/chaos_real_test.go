@@ -10,6 +10,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/testing/electioncheck"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
+	"github.com/plexsphere/leader-exporter/internal/testing/testapp"
 )
 
 func (s *processElection) sleep(d time.Duration) {
@@ -21,7 +22,28 @@ func (s *processElection) sleep(d time.Duration) {
 	}
 }
 
-func (s *processElection) inject(f injection) (heal func(), done bool) {
+// realChaos is an election whose leader gets its faults at each point of the job in turn.
+type realChaos struct {
+	*processElection
+	struck int // faults of a leader so far
+}
+
+func (s *realChaos) inject(f injection) (heal func(), done bool) {
+	if f.replica == s.leader() || f.fault == electioncheck.Terminated || f.fault == electioncheck.ServerRestart {
+		points := testapp.Points()
+		point := points[s.struck%len(points)]
+		// An earlier fault may keep the job from running.
+		if release, err := s.service.Hold(s.t.Context(), point, measuredInterval/2); err == nil {
+			defer release()
+			s.t.Log("the next fault strikes", point)
+			s.struck++
+		}
+	}
+	return s.cause(f)
+}
+
+// cause causes and records the fault, as [target] describes it. The fault has taken effect when it returns.
+func (s *processElection) cause(f injection) (heal func(), done bool) {
 	switch f.fault {
 	case electioncheck.Terminated:
 		return nil, s.terminate()
@@ -30,16 +52,19 @@ func (s *processElection) inject(f injection) (heal func(), done bool) {
 	}
 	r := s.replicas[f.replica]
 	healed := s.history.BeginFault(r.config.Name, f.fault)
+	begun := time.Now()
 	var undo func()
 	switch f.fault {
 	case electioncheck.CleanStop:
 		r.signal(syscall.SIGTERM)
+		s.awaitNoTerm(r.config.Name, begun)
 		undo = func() {
 			r.awaitExit()
 			r.start()
 		}
 	case electioncheck.StepDown:
 		r.signal(syscall.SIGUSR1)
+		s.awaitNoTerm(r.config.Name, begun)
 		undo = func() { s.sleep(r.config.Cooldown) }
 	case electioncheck.Partition:
 		r.proxy.Cut()
@@ -107,17 +132,21 @@ func (s *processElection) stopServer(f injection) (heal func()) {
 }
 
 // R8, R9, R10, R20, R21, R22, R23, R24, L11: An election of five processes keeps its guarantees while random faults hit
-// them.
+// them. Afterwards the job succeeds again, also if a machine then fails for good inside its transaction.
 func TestChaosReal(t *testing.T) {
 	seconds := numberFromEnv(t, "LEADER_CHAOS_SECONDS", 20)
 	seed := chaosSeed(t, fmt.Sprintf("make chaos SECONDS=%d", seconds))
 	s := newProcessElection(t)
-	s.startReplicas(chaosReplicas, func(i int) bool { return i%2 == 1 }) // as during a rolling update of the configuration
-	c := newChaosRun(seed, measuredInterval, s, electioncheck.Faults()...)
+	s.startReplicas(chaosReplicas, true, func(i int) bool { return i%2 == 1 }) // as during a rolling update
+	c := newChaosRun(seed, measuredInterval, &realChaos{processElection: s}, electioncheck.Faults()...)
 	c.log = t.Logf
 	c.run(t.Context(), time.Duration(seconds)*time.Second)
+	healed := s.requireWork("the end of all faults", s.lastEvent(electioncheck.FaultEnded).At, 0)
+	_, lasting := s.takeOver(injection{fault: electioncheck.Partition, variant: 0}, testapp.InTransaction)
 	report := s.check(measuredInterval, slack+s.watcher.slowestPoll())
 	fmt.Printf("chaos: %d s of real processes\n%v", seconds, report)
+	fmt.Printf("the job succeeded %.2f intervals after the end of all faults, and %.2f after a power loss, of %d\n",
+		inIntervals(healed), inIntervals(lasting), testapp.ResumeIntervals)
 	const allFaults = 60 // seconds after which each kind of fault has occurred
 	if seconds < allFaults {
 		requireEvents(t, report, nil)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/testing/electioncheck"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/testapp"
 )
 
 // boundsTest is a row of the table of bounds in docs/leader.md.
@@ -21,10 +22,10 @@ type boundsTest struct {
 	wakes    bool // whether the replicas have WakeOnRelease
 }
 
-// R8, R9, R10, R20, R21, R23, R24, L1, L11, L41: Processes on a real server keep the bounds in docs/leader.md. That
-// page shows the figures that this test prints.
+// R8, R9, R10, R20, R21, R23, R24, L1, L11, L41: Processes on a real server keep the bounds in docs/leader.md. After
+// each fault, the job succeeds again. docs/maintainers/elector.md shows the figures that this test prints.
 func TestFaultBounds(t *testing.T) {
-	for _, r := range []boundsTest{
+	for row, r := range []boundsTest{
 		{name: "clean stop", fault: electioncheck.CleanStop, duration: measuredInterval},
 		{name: "clean stop, `WakeOnRelease`", fault: electioncheck.CleanStop, duration: measuredInterval, wakes: true},
 		{name: "step-down", fault: electioncheck.StepDown},
@@ -32,30 +33,33 @@ func TestFaultBounds(t *testing.T) {
 		{name: "process killed", fault: electioncheck.Kill, duration: measuredInterval},
 		{name: "partition", fault: electioncheck.Partition, variant: 1, duration: 6 * measuredInterval},
 		{name: "power loss", fault: electioncheck.Partition, variant: 0, duration: 6 * measuredInterval},
+		{name: "process paused for 6 intervals", fault: electioncheck.Pause, duration: 6 * measuredInterval},
 		{name: "backend terminated", fault: electioncheck.Terminated},
 		{name: "server restart, fast", fault: electioncheck.ServerRestart, variant: 1, duration: measuredInterval},
 		{name: "server restart, immediate", fault: electioncheck.ServerRestart, variant: 0, duration: measuredInterval},
 		{name: "backend ended, client cut off", fault: electioncheck.Isolated, duration: 3 * measuredInterval},
-		{name: "process paused for 6 intervals", fault: electioncheck.Pause, duration: 6 * measuredInterval},
 	} {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			r.run(t)
+			r.run(t, row)
 		})
 	}
 }
 
-// run injects the fault at three phases of an interval and compares the longest times with the bounds.
-func (r boundsTest) run(t *testing.T) {
+// run injects the fault at three points of the job, each in another phase of an interval, and compares the longest
+// times with the bounds. Three rows in a sequence have each point in each phase.
+func (r boundsTest) run(t *testing.T, row int) {
 	t.Helper()
 	s := newProcessElection(t)
-	s.startReplicas(3, func(int) bool { return r.wakes })
+	busy := !r.wakes // the limit for WakeOnRelease leaves no time to wait for a connection
+	s.startReplicas(3, busy, func(int) bool { return r.wakes })
 	const times = 3
-	var next time.Duration
-	for i := range times {
+	var next, work time.Duration
+	for i, point := range [times]testapp.Point{testapp.InTransaction, testapp.AfterGuard, testapp.InCommit} {
 		s.awaitTerm(time.Time{})
-		s.sleep(2*measuredInterval + measuredInterval*time.Duration(i)/times)
-		next = max(next, r.inject(s))
+		s.sleepUntilPhase(measuredInterval * time.Duration((row+i)%times) / times)
+		led, worked := s.takeOver(injection{fault: r.fault, variant: r.variant, duration: r.duration}, point)
+		next, work = max(next, led), max(work, worked)
 	}
 	report := s.check(measuredInterval, slack+s.watcher.slowestPoll())
 	bounds, seen := r.fault.Bounds(), report.Faults[r.fault]
@@ -63,9 +67,9 @@ func (r boundsTest) run(t *testing.T) {
 	if r.wakes {
 		nextBound = "0.1" // 50 ms
 	}
-	fmt.Printf("bounds: | %s | %.2f of %d | %.2f of %d | %.2f of %s | %.2f of %d |\n", r.name,
+	fmt.Printf("bounds: | %s | %.2f of %d | %.2f of %d | %.2f of %s | %.2f of %d | %.2f of %d |\n", r.name,
 		inIntervals(seen.Demotion), bounds.Demote, inIntervals(seen.LockFree), bounds.LockFree,
-		inIntervals(next), nextBound, inIntervals(seen.Overlap), bounds.Overlap)
+		inIntervals(next), nextBound, inIntervals(work), testapp.ResumeIntervals, inIntervals(seen.Overlap), bounds.Overlap)
 	if seen.Count != times {
 		t.Errorf("%d faults in the history, want %d", seen.Count, times)
 	}
@@ -74,30 +78,15 @@ func (r boundsTest) run(t *testing.T) {
 	}
 }
 
-// inject causes the fault on the leader and ends it. It returns how long it took until the next replica led. After a
-// server restart, that time starts when the server is back.
-func (r boundsTest) inject(s *processElection) (next time.Duration) {
-	f := injection{fault: r.fault, replica: s.leader(), variant: r.variant}
-	if f.replica < 0 {
-		s.t.Fatal("nobody holds the lock")
+// sleepUntilPhase gives the replicas an interval to recover. Then it sleeps until this time after a check of the
+// leader.
+func (s *processElection) sleepUntilPhase(phase time.Duration) {
+	s.sleep(measuredInterval)
+	due := s.lastEvent(electioncheck.LockGranted).At.Add(phase)
+	for time.Until(due) < 0 {
+		due = due.Add(measuredInterval)
 	}
-	begun := time.Now()
-	heal, done := s.inject(f)
-	if !done {
-		s.t.Fatal("the fault was not possible")
-	}
-	if r.fault == electioncheck.ServerRestart {
-		s.sleep(r.duration)
-		heal()
-		up := time.Now()
-		return max(0, s.awaitTerm(begun).Sub(up)) // a replica can notice first that the server is back
-	}
-	next = s.awaitTerm(begun).Sub(begun)
-	if heal != nil {
-		s.sleep(time.Until(begun.Add(r.duration)))
-		heal()
-	}
-	return next
+	s.sleep(time.Until(due))
 }
 
 // awaitTerm waits until a term begins and the watcher sees the lock, both not before from. It returns when the term

@@ -19,6 +19,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/testapp"
 )
 
 const (
@@ -35,6 +36,7 @@ type processElection struct {
 	history  *electioncheck.History
 	watcher  *lockWatcher
 	admin    *pgxpool.Pool
+	service  *testapp.Service
 	replicas []*replicaProcess
 }
 
@@ -44,13 +46,10 @@ func newProcessElection(t *testing.T) *processElection {
 	// A committed increment of the counter must survive a crash of the server.
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"synchronous_commit": "on"}})
 	dsn := server.DSN("postgres")
-	if err := server.Exec(t.Context(), "postgres",
-		"CREATE TABLE counters AS SELECT 0::bigint AS value, 0::bigint AS fence"); err != nil {
-		t.Fatal(err)
-	}
 	history := &electioncheck.History{}
 	return &processElection{
 		t: t, server: server, history: history, watcher: watchLock(t, history, dsn), admin: (&pgtest.DB{DSN: dsn}).Pool(t),
+		service: testapp.NewService(t, dsn),
 	}
 }
 
@@ -64,13 +63,14 @@ func (s *processElection) start(config processConfig) *replicaProcess {
 	return r
 }
 
-// startReplicas starts n replicas. wakes returns whether replica i has WakeOnRelease.
-func (s *processElection) startReplicas(n int, wakes func(i int) bool) {
+// startReplicas starts n replicas of the application. busy says that requests keep their pools full. wakes returns
+// whether replica i has WakeOnRelease.
+func (s *processElection) startReplicas(n int, busy bool, wakes func(i int) bool) {
 	s.t.Helper()
 	for i := range n {
 		s.start(processConfig{
 			CheckInterval: measuredInterval, WakeOnRelease: wakes(i), Cooldown: 3 * measuredInterval,
-			JobInterval: measuredInterval / 10,
+			JobInterval: measuredInterval / 10, Service: s.service.Address, Busy: busy,
 		})
 	}
 }
@@ -87,9 +87,12 @@ func (s *processElection) check(interval, slack time.Duration) electioncheck.Rep
 	for _, r := range s.replicas {
 		r.kill()
 	}
-	var value int64
-	if err := s.admin.QueryRow(s.t.Context(), "SELECT value FROM counters").Scan(&value); err != nil {
+	value, late, err := s.service.Count(s.t.Context())
+	if err != nil {
 		s.t.Fatal(err)
+	}
+	if late > 0 {
+		s.t.Errorf("%d transactions committed after one of a later term", late)
 	}
 	s.history.Record(electioncheck.Event{Kind: electioncheck.CounterRead, Value: value})
 	report, err := s.history.Check(interval, slack)

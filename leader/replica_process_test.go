@@ -12,9 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/electioncheck"
+	"github.com/plexsphere/leader-exporter/internal/testing/testapp"
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
@@ -30,6 +32,8 @@ type processConfig struct {
 	WakeOnRelease bool
 	Cooldown      time.Duration // after a step-down
 	JobInterval   time.Duration
+	Service       testapp.Address // without it, the job only records that it began
+	Busy          bool            // requests keep the pool full
 }
 
 // runReplicaProcess runs the replica until SIGTERM.
@@ -49,7 +53,7 @@ func runReplicaProcess(text string) error {
 		Name:          c.Name, // the application_name already, so the elector adds nothing
 		CheckInterval: c.CheckInterval,
 		WakeOnRelease: c.WakeOnRelease,
-		Logger:        slog.New(slog.NewTextHandler(os.Stderr, nil)).With(slog.String("replica", c.Name)),
+		Logger:        c.logger(),
 		Registerer:    history.Registerer(c.Name),
 	})
 	if err != nil {
@@ -80,34 +84,28 @@ func newProcessPool(c processConfig) (*pgxpool.Pool, error) {
 	return pgxpool.NewWithConfig(context.Background(), config)
 }
 
-// runJobs increments a counter in the database while the replica leads. The statement compares the value and the fence.
+// runJobs runs the application, and records what its job does.
 func runJobs(ctx context.Context, history *electioncheck.History, elector *leader.Elector, pool *pgxpool.Pool,
 	c processConfig,
 ) {
-	ticker := time.NewTicker(c.JobInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		_, _ = elector.Do(ctx, func(ctx context.Context) error {
-			fence, _ := leader.FenceFrom(ctx)
+	app := testapp.App{
+		Name: c.Name, Service: c.Service, Elector: elector, Pool: pool, Busy: c.Busy, Every: c.JobInterval,
+		Logger: c.logger(),
+		Began: func(term context.Context) {
+			fence, _ := leader.FenceFrom(term)
 			history.Record(electioncheck.Event{Kind: electioncheck.JobBegan, Replica: c.Name, Fence: fence})
-			var value int64
-			if err := pool.QueryRow(ctx, "SELECT value FROM counters").Scan(&value); err != nil {
-				return err
-			}
-			history.Record(electioncheck.Event{Kind: electioncheck.IncrementTried, Value: value + 1})
-			tag, err := pool.Exec(ctx, "UPDATE counters SET value = $1, fence = $2 WHERE value = $1 - 1 AND fence <= $2",
-				value+1, int64(fence))
-			if err == nil && tag.RowsAffected() == 1 {
-				history.Record(electioncheck.Event{Kind: electioncheck.Incremented, Value: value + 1})
-			}
-			return err
-		})
+		},
+		Updated: func(_ context.Context, _ pgx.Tx, value int64) error {
+			history.Record(electioncheck.Event{Kind: electioncheck.IncrementTried, Value: value})
+			return nil
+		},
+		Committed: func(value int64) { history.Record(electioncheck.Event{Kind: electioncheck.Incremented, Value: value}) },
 	}
+	app.Run(ctx)
+}
+
+func (c processConfig) logger() *slog.Logger {
+	return slog.New(slog.NewTextHandler(os.Stderr, nil)).With(slog.String("replica", c.Name))
 }
 
 // command returns the command that runs the replica. If before is not empty, it is a program that starts the replica.

@@ -96,6 +96,7 @@ func mayImport() map[string][]string {
 		"internal/safesql":               nil,
 		"internal/testing/selfsigned":    nil,
 		"internal/testing/syncbuf":       nil,
+		"internal/testing/testapp":       {"leader"},
 		"internal/testing/electioncheck": nil,
 	}
 }
