@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
+	"github.com/plexsphere/leader-exporter/internal/testing/testapp"
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
@@ -27,7 +27,7 @@ const (
 	replicas      = 3
 	idleSessions  = 10 // of each replica's pool
 	writeEvery    = 50 * time.Millisecond
-	writeTimeout  = 2 * time.Second
+	busySessions  = 4 // of a pool that requests keep full
 )
 
 // deployment is a group of replicas that elect a leader, which writes rows.
@@ -36,20 +36,24 @@ type deployment struct {
 	key  lockkey.Key
 	lock string // connection string of the elector's pool
 	work string // connection string of the pool for guarded transactions; empty if that is the same pool
+	busy bool   // requests keep the pool full
 	log  syncbuf.Buffer
 
+	service  *testapp.Service
 	replicas []*replica
 	metrics  []string // addresses of the replicas
 	exporter string   // address
 
-	logged int      // length of the log at the last call of takeLog
-	maxima findings // of all rounds
+	logged int               // length of the log at the last call of takeLog
+	late   int               // transactions before this round
+	maxima findings          // of all rounds
+	worst  map[bool]findings // the same, by whether the fault leaves two primaries
 
 	mu        sync.Mutex // guards the fields below
 	lastID    int64      // of a row
-	before    int64      // the last ID before this round
 	committed []int64    // IDs of the rows that were reported as committed in this round
-	writer    string     // the replica that committed the last row since the last observation
+	isHeld    bool       // the test holds the job
+	resumedAt time.Time  // see lastResumed
 	workedAt  time.Time  // see lastWorked
 	round     findings
 }
@@ -57,13 +61,12 @@ type deployment struct {
 type replica struct {
 	*leader.Elector
 	name string
-	work *pgxpool.Pool // for guarded transactions
-	log  *slog.Logger
 }
 
 // start starts the replicas. They run until ctx ends.
 func (d *deployment) start(ctx context.Context, t *testing.T, running *sync.WaitGroup) {
 	t.Helper()
+	d.worst = make(map[bool]findings)
 	for i := range replicas {
 		name := fmt.Sprintf("%s-%d", d.name, i+1)
 		logger := slog.New(slog.NewTextHandler(&d.log, nil)).With(slog.String("replica", name))
@@ -82,14 +85,19 @@ func (d *deployment) start(ctx context.Context, t *testing.T, running *sync.Wait
 		metrics := httptest.NewServer(promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 		t.Cleanup(metrics.Close)
 		d.metrics = append(d.metrics, metrics.Listener.Addr().String())
-		r := &replica{elector, name, workPool, logger}
+		r := &replica{elector, name}
 		d.replicas = append(d.replicas, r)
 		running.Go(func() {
 			if err := r.Run(ctx); err != nil {
 				t.Error(err)
 			}
 		})
-		running.Go(func() { d.writeWhileLeading(ctx, r) })
+		app := &testapp.App{
+			Name: name, Service: d.service.Address, Elector: elector, Pool: workPool, Busy: d.busy, Every: writeEvery,
+			Logger: logger,
+		}
+		d.recordRows(app)
+		running.Go(func() { app.Run(ctx) })
 	}
 }
 
@@ -104,6 +112,9 @@ func (d *deployment) pool(t *testing.T, dsn, name string) *pgxpool.Pool {
 	if d.work != "" && dsn == d.lock {
 		config.MaxConns, config.MinConns = 1, 0
 	}
+	if d.busy {
+		config.MaxConns, config.MinConns = busySessions, 0
+	}
 	pool, err := pgxpool.NewWithConfig(context.Background(), config)
 	if err != nil {
 		t.Fatal(err)
@@ -112,46 +123,22 @@ func (d *deployment) pool(t *testing.T, dsn, name string) *pgxpool.Pool {
 	return pool
 }
 
-// writeWhileLeading logs an error only if it differs from the last one.
-func (d *deployment) writeWhileLeading(ctx context.Context, r *replica) {
-	pause := time.NewTicker(writeEvery)
-	defer pause.Stop()
-	for last := ""; ; {
-		term, cancel, err := r.Wait(ctx)
-		if err != nil {
-			return // ctx has ended
-		}
-		for term.Err() == nil {
-			result := fmt.Sprint(d.write(term, r))
-			if result != last {
-				r.log.InfoContext(ctx, "write", slog.String("result", result))
-			}
-			last = result
-			<-pause.C
-		}
-		cancel()
-	}
-}
-
-// write writes one row in a guarded transaction.
-func (d *deployment) write(term context.Context, r *replica) error {
-	term, cancel := context.WithTimeout(term, writeTimeout)
-	defer cancel()
-	d.mu.Lock()
-	d.lastID++
-	id := d.lastID
-	d.mu.Unlock()
-	fence, _ := leader.FenceFrom(term)
-	err := leader.BeginFunc(term, r.work, func(tx pgx.Tx) error {
-		_, err := tx.Exec(term, "INSERT INTO work VALUES ($1, $2, $3)", d.name, id, int64(fence))
-		return err
-	})
-	if err == nil {
+// hold keeps the job at the point until release is called. That time counts as the job's own run time.
+func (d *deployment) hold(ctx context.Context, point testapp.Point) (release func(), err error) {
+	setHeld := func(held bool) {
 		d.mu.Lock()
-		d.committed, d.writer = append(d.committed, id), r.name
-		d.mu.Unlock()
+		defer d.mu.Unlock()
+		d.isHeld = held
 	}
-	return err
+	letGo, err := d.service.Hold(ctx, point, settleTimeout)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w\n%s", d.name, err, d.takeLog())
+	}
+	setHeld(point != testapp.Anywhere)
+	return func() {
+		setHeld(false)
+		letGo()
+	}, nil
 }
 
 // leaders returns how many replicas lead.

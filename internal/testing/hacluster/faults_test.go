@@ -14,7 +14,7 @@ import (
 // fault is what happens to the cluster in one round.
 type fault struct {
 	name string
-	// promotes says that the fault lasts until another node is the primary, and then for some seconds.
+	// promotes says that the fault lasts until another node is the primary, and then until the deployments work on it.
 	promotes bool
 	// oldStays says that the old primary keeps its sessions, so the exporter may take 30 s to notice.
 	oldStays bool
@@ -22,6 +22,9 @@ type fault struct {
 	inject   func(ctx context.Context, c *hacluster.Cluster, primary *hacluster.Node) error
 	heal     func(ctx context.Context, c *hacluster.Cluster, primary *hacluster.Node) error // optional
 }
+
+// leavesTwoPrimaries reports whether the old primary still commits beside the new one.
+func (f fault) leavesTwoPrimaries() bool { return f.promotes && f.oldStays }
 
 func faults() []fault {
 	type (

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/hacluster"
+	"github.com/plexsphere/leader-exporter/internal/testing/testapp"
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
@@ -28,8 +29,8 @@ type run struct {
 	prometheus  string // address
 }
 
-// T1, T16, T18, T25: After each fault of a failover cluster, a replica leads soon, no late transaction survives, and
-// the exporter tells the truth.
+// T1, T16, T18, T25: After each fault of a failover cluster, a replica leads and its job succeeds soon, no late
+// transaction survives, and the exporter tells the truth.
 func TestHARounds(t *testing.T) {
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -46,7 +47,7 @@ func TestHARounds(t *testing.T) {
 		}
 		r.say("round %d of %d: %s", i+1, rounds, left[0].name)
 		t.Run(left[0].name, func(t *testing.T) {
-			r.play(ctx, t, left[0])
+			r.play(ctx, t, left[0], int(i))
 		})
 		left, r.out = left[1:], t.Output()
 		if ctx.Err() != nil {
@@ -56,6 +57,25 @@ func TestHARounds(t *testing.T) {
 	r.say("the largest values of %d rounds with seed %d:\n%s", rounds, seed, heading)
 	for _, d := range r.deployments {
 		fmt.Fprintln(r.out, d.maxima.row(d.name))
+	}
+	r.printWorst(false, "with at most one primary")
+	r.printWorst(true, "while the old primary went on")
+}
+
+func (r *run) printWorst(twoPrimaries bool, when string) {
+	if _, happened := r.deployments[0].worst[twoPrimaries]; !happened {
+		return
+	}
+	r.say("the worst times in check intervals after new connections reached the primary, %s:", when)
+	in := func(d time.Duration) float64 { return float64(d) / float64(checkInterval) }
+	for _, d := range r.deployments {
+		worst := d.worst[twoPrimaries]
+		noLeader, noWrite := d.limits(twoPrimaries)
+		fmt.Fprintf(r.out, "%-11s a replica leads after %.1f of %.0f", d.name, in(worst.noLeader.Duration), in(noLeader))
+		if !d.busy {
+			fmt.Fprintf(r.out, ", the job succeeds after %.1f of %.0f", in(worst.noWrite.Duration), in(noWrite))
+		}
+		fmt.Fprintln(r.out)
 	}
 }
 
@@ -101,6 +121,10 @@ func (r *run) start(ctx context.Context, t *testing.T) {
 			name: "transaction", lock: r.cluster.Keeping(database),
 			work: r.cluster.Pooled("transaction") + "&default_query_exec_mode=exec",
 		},
+		{name: "full-pool", lock: r.cluster.Keeping(database), busy: true},
+	}
+	for _, d := range r.deployments {
+		d.service = testapp.NewService(t, r.cluster.Cutting(database))
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup

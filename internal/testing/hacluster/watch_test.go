@@ -22,25 +22,28 @@ const (
 func (d *deployment) watch(ctx context.Context) {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
-	for ctx.Err() == nil {
+	for before := d.service.Store.Last(); ctx.Err() == nil; {
 		begin := time.Now()
 		holder, writable := d.probe(ctx)
 		answer := d.askExporter(ctx)
 		_, name, _ := strings.Cut(holder, " ")
 		led := d.leads(name)
-		now := time.Now()
+		now, last := time.Now(), d.service.Store.Last()
+		wrote := led && last != before && last.Replica == name
+		before = last
 
 		d.mu.Lock()
-		wrote := led && d.writer == name
 		d.round.unreachable.see(begin, now, !writable)
 		d.round.noLeader.see(begin, now, writable && !led)
-		d.round.noWrite.see(begin, now, writable && !wrote)
+		d.round.noWrite.see(begin, now, writable && !wrote && !d.isHeld)
 		d.round.exporterWrong.see(now, now, writable && answer != unknown && answer != holder)
 		d.round.exporterUnknown.see(begin, now, writable && answer == unknown)
+		if wrote || led && d.busy {
+			d.resumedAt = begin
+		}
 		if writable && wrote && answer == holder {
 			d.workedAt = now
 		}
-		d.writer = ""
 		d.mu.Unlock()
 		<-ticker.C
 	}
@@ -122,6 +125,13 @@ func (d *deployment) takeFindings() findings {
 	found := d.round
 	d.round = findings{}
 	return found
+}
+
+// lastResumed returns when it was last seen that the job succeeds or, with a full pool, that a replica leads.
+func (d *deployment) lastResumed() time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.resumedAt
 }
 
 // lastWorked returns when it was last seen that the leader writes and that the exporter shows it.
