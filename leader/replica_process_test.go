@@ -79,6 +79,7 @@ func newProcessPool(c processConfig) (*pgxpool.Pool, error) {
 		return nil, err
 	}
 	config.MaxConns = 4
+	config.ConnConfig.Tracer = c.Service.Tracer()
 	config.ConnConfig.ConnectTimeout = c.CheckInterval
 	config.ConnConfig.RuntimeParams["application_name"] = c.Name
 	return pgxpool.NewWithConfig(context.Background(), config)

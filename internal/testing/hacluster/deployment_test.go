@@ -108,6 +108,7 @@ func (d *deployment) pool(t *testing.T, dsn, name string) *pgxpool.Pool {
 	if err != nil {
 		t.Fatal(err)
 	}
+	config.ConnConfig.Tracer = d.service.Address.Tracer()
 	config.MaxConns, config.MinConns = idleSessions+2, idleSessions
 	if d.work != "" && dsn == d.lock {
 		config.MaxConns, config.MinConns = 1, 0

@@ -26,9 +26,9 @@ type App struct {
 	Name    string
 	Service Address         // without it, the job only calls Began
 	Elector *leader.Elector // the caller runs it
-	Pool    *pgxpool.Pool
-	Busy    bool          // requests compete for Pool
-	Every   time.Duration // the period of the job
+	Pool    *pgxpool.Pool   // with the Tracer of Service
+	Busy    bool            // requests compete for Pool
+	Every   time.Duration   // the period of the job
 	Logger  *slog.Logger
 
 	// The job calls these functions in this order, on one goroutine. value is the new value of the row.
@@ -75,49 +75,20 @@ func (a *App) pass(term context.Context) error {
 	}
 	fence, _ := leader.FenceFrom(term)
 	var value int64
-	err := leader.BeginFunc(term, holdingPool{a}, func(tx pgx.Tx) error {
+	err := leader.BeginFunc(term, a.Pool, func(tx pgx.Tx) error {
 		if err := tx.QueryRow(term, increment, a.Service.Row, fence).Scan(&value); err != nil {
 			return err
 		}
 		if err := a.Updated(term, tx, value); err != nil {
 			return err
 		}
-		a.reach(term, InTransaction)
-		return nil
+		return a.Service.reach(term, InTransaction)
 	})
 	if err != nil {
 		return err
 	}
 	a.Committed(value)
 	return a.Service.post(term, fmt.Sprintf("/store/%s/%d", a.Name, fence))
-}
-
-// reach waits while the test holds the job at this point.
-func (a *App) reach(ctx context.Context, p Point) {
-	if err := a.Service.post(context.WithoutCancel(ctx), "/reach/"+string(p)); err != nil {
-		a.Logger.ErrorContext(ctx, "the test does not answer", slog.Any("error", err))
-	}
-}
-
-// holdingPool begins transactions that the test can hold before their commit.
-type holdingPool struct{ app *App }
-
-func (p holdingPool) BeginTx(ctx context.Context, options pgx.TxOptions) (pgx.Tx, error) {
-	tx, err := p.app.Pool.BeginTx(ctx, options)
-	if err != nil {
-		return nil, err
-	}
-	return holdingTx{tx, p.app}, nil
-}
-
-type holdingTx struct {
-	pgx.Tx
-	app *App
-}
-
-func (tx holdingTx) Commit(ctx context.Context) error {
-	tx.app.reach(ctx, AfterGuard)
-	return tx.Tx.Commit(ctx)
 }
 
 // pause waits. It returns false if ctx ends first.

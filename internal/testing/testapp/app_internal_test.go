@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -20,7 +21,8 @@ func TestMain(m *testing.M) { pgtest.Main(m) }
 
 func TestServerSeesTheJobAtThePointWhereItIsHeld(t *testing.T) {
 	db := pgtest.Database(t)
-	s, pool, admin, logger := NewService(t, db.DSN), db.Pool(t), db.Connect(t), slog.New(slog.DiscardHandler)
+	s, admin, logger := NewService(t, db.DSN), db.Connect(t), slog.New(slog.DiscardHandler)
+	pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.Tracer = s.Address.Tracer() })
 	elector, err := leader.New(leader.Config{Pool: pool, Logger: logger})
 	if err != nil {
 		t.Fatal(err)

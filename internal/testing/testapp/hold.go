@@ -49,6 +49,26 @@ func (s *Service) Hold(ctx context.Context, p Point, timeout time.Duration) (rel
 	return sync.OnceFunc(release), nil
 }
 
+// Tracer returns the tracer that the pool of the job needs for [AfterGuard]. A wrapper around the pool would make
+// BeginFunc take another path than it does for users.
+func (a Address) Tracer() pgx.QueryTracer { return tracer{a} }
+
+type tracer struct{ service Address }
+
+func (t tracer) TraceQueryStart(ctx context.Context, _ *pgx.Conn, query pgx.TraceQueryStartData) context.Context {
+	if query.SQL == "commit" {
+		_ = t.service.reach(ctx, AfterGuard) // without an answer, Hold and the write to the store fail
+	}
+	return ctx
+}
+
+func (tracer) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
+
+// reach waits while the test holds the job at this point.
+func (a Address) reach(ctx context.Context, p Point) error {
+	return a.post(context.WithoutCancel(ctx), "/reach/"+string(p))
+}
+
 // reach answers when the job may go on.
 func (s *Service) reach(_ http.ResponseWriter, r *http.Request) {
 	select {
