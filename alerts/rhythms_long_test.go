@@ -123,7 +123,17 @@ func TestLongCrashLoopsPageOnce(t *testing.T) {
 			all = append(all, crashLoops(up*time.Second, down*time.Second))
 		}
 	}
-	runScenarios(t, ruleFile(t, rulesFor(t, alerts.Params{}, pages)), all)
+	runScenarios(t, ruleFile(t, rulesFor(t, alerts.Params{}, pages)), sample(all))
+}
+
+// sample returns every third scenario with -short, and otherwise all.
+func sample(all []*scenario) (some []*scenario) {
+	for i, s := range all {
+		if i%3 == 0 || !testing.Short() {
+			some = append(some, s)
+		}
+	}
+	return some
 }
 
 // crashLoops returns a scenario with nine deployments whose replicas crash in this rhythm.
@@ -171,7 +181,7 @@ func TestLongRollingRestartsFireNoAlert(t *testing.T) {
 			}
 		}
 	}
-	runScenarios(t, mustRules(t, alerts.Params{}), all)
+	runScenarios(t, mustRules(t, alerts.Params{}), sample(all))
 }
 
 // rollingRestart returns a scenario in which the leader is replaced again and again.

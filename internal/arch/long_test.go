@@ -12,7 +12,7 @@ import (
 func TestLongLibrariesCompileForMacOSAndWindows(t *testing.T) {
 	for _, system := range []string{"darwin", "windows"} {
 		cmd := exec.CommandContext(t.Context(), "go", "build", "./lockkey", "./leader/...", "./worker", "./loop",
-			"./lockwatch",
+			"./lockwatch", "./schedule",
 			"./collector", "./alerts", "./cmd/leader-exporter")
 		cmd.Dir = root
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system)
