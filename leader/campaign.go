@@ -26,6 +26,9 @@ const intervalsWithoutPool = 12
 // After a failover, the connections of the pool may lead to the old server, while new ones reach the new primary. The
 // application can also fill the pool, and its hooks can refuse or hang. Then the elector uses a connection of its own.
 func (e *Elector) campaign(ctx, bounded context.Context) error {
+	if e.poolFull && e.pool.Stat().TotalConns() == 0 { // it may have been closed
+		e.avoidPoolUntil = time.Time{}
+	}
 	if time.Now().Before(e.avoidPoolUntil) {
 		return e.campaignWithoutPool(ctx, bounded)
 	}
@@ -45,7 +48,7 @@ func (e *Elector) campaign(ctx, bounded context.Context) error {
 		if !isLate { // a hook that refuses can cost the pool all its connections each time
 			pause = max(pause, time.Hour)
 		}
-		e.avoidPoolUntil, e.poolHung = time.Now().Add(pause), isLate && hadRoom
+		e.avoidPoolUntil, e.poolHung, e.poolFull = time.Now().Add(pause), isLate && hadRoom, !hadRoom
 		if bounded.Err() != nil {
 			return err
 		}

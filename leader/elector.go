@@ -45,6 +45,7 @@ type Elector struct {
 	avoidPoolUntil time.Time // when it tries the pool again
 	avoidHookUntil time.Time // when it calls AfterConnect again, after a call that hung
 	poolHung       bool      // a connection of the pool did not answer, so others may not either
+	poolFull       bool      // when it last failed
 	primary        string    // when the primary that answered last was started
 	nextReset      time.Time // when a standby may reset the pool again
 

@@ -135,6 +135,10 @@ func (s statements) guards(held *session) termctx.Term {
 	guard := ` WHEN NOT ` + share(s.leaderKey.Barrier()) + ` THEN ` + refusal(replaced) + goesOn
 	return termctx.Term{
 		Number: held.number, Guard: place + goesOn + guard + ` END`, Mark: place + mark,
+		End: func(pid uint32) string { // reads pg_locks only if the session is still there
+			return asLogin + readsLocks + terminate(pid, fmt.Sprintf(
+				`%s AND objid = %d AND EXISTS (SELECT FROM pg_stat_activity WHERE pid = %d)`, s.termRows, marker(held.number), pid))
+		},
 		LastGuard: `SELECT CASE` + guard +
 			fmt.Sprintf(` ELSE pg_catalog.set_config('idle_in_transaction_session_timeout', '%d', true) END`, s.orphanBound),
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -219,4 +220,38 @@ func TestPostgresLargeLockTableIsReadDespiteLimitsOfTheRole(t *testing.T) {
 		awaitLeader(t, r)
 		r.stopped()
 	}
+}
+
+// R34: If only the connection of a transaction is lost, its locks do not block the next one of the same term. That also
+// holds after SET ROLE, as does the end of an earlier term's transaction.
+func TestPostgresLostConnectionDoesNotBlockItsOwnTerm(t *testing.T) {
+	t.Parallel()
+	db := withRow(t)
+	proxy, _ := startProxy(t, db.Server)
+	role := func(c *pgxpool.Config) { c.ConnConfig.RuntimeParams["role"] = "pg_read_all_settings" }
+	var hasConnected atomic.Bool
+	pool := db.Pool(t, role, func(c *pgxpool.Config) {
+		c.MaxConns = 1
+		c.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+			if !hasConnected.Swap(true) {
+				c.Port = proxy.Port()
+			}
+			return nil
+		}
+	})
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
+	term := termOf(t, r)
+	ctx, giveUp := context.WithCancel(term)
+	defer giveUp()
+	if err := leader.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
+		defer giveUp()
+		defer proxy.Cut()
+		return executing(ctx, updateRow)(tx)
+	}); !errors.Is(err, context.Canceled) {
+		t.Errorf("BeginFunc = %v, want context.Canceled", err)
+	}
+	requireWork(t, r)
+	freeze(t, func(fn func(pgx.Tx) error) error { return leader.BeginFunc(term, pool, fn) }, executing(term, updateRow))
+	r.stopped()
+	requireWork(t, newReplica(t, db.Pool(t, role), maxWait).run(t))
 }

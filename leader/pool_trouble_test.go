@@ -155,7 +155,8 @@ func TestPostgresOwnConnectionRunsAfterConnect(t *testing.T) {
 		}
 	})
 	awaitLeader(t, newReplica(t, pool, maxWait, func(c *leader.Config) { c.Name = "a" }).run(t))
-	awaitTrue(t, db, `SELECT true FROM pg_stat_activity WHERE application_name = 'shop/a' AND datname = current_database()`)
+	awaitTrue(t, db, `SELECT true FROM pg_stat_activity WHERE application_name = 'shop/a'
+		AND datname = current_database()`)
 }
 
 // R31, R32: The address has moved, and the old primary keeps its sessions. No term begins there, so no fence is higher
@@ -223,4 +224,20 @@ func poolLazily(client, server net.Conn) {
 			_, _ = client.Write(wire)
 		}
 	}
+}
+
+// R32: A replica whose pool was full and is now closed could not work, so it stays a standby.
+func TestClosedPoolEndsTheOwnConnection(t *testing.T) {
+	inBubble(t, func(t *testing.T, server *leadertest.Server) {
+		first := newReplica(t, server.Client("first").Pool(t), interval).run(t)
+		pool := server.Client("second").Pool(t)
+		release := exhaust(t, pool)
+		second := newReplica(t, pool, interval).run(t)
+		time.Sleep(interval / 2)
+		release()
+		pool.Close()
+		first.stopped()
+		time.Sleep(2 * interval)
+		second.requireStandby(t)
+	})
 }

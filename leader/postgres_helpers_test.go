@@ -18,13 +18,12 @@ import (
 // cannotEnd is the log line of a new leader that names what it cannot end.
 const cannotEnd = "WARN background leader cannot end transactions of earlier terms"
 
-// awaitLog waits for a log line with the text, and returns the first.
-func awaitLog(t *testing.T, r *replica, text string) string {
+// awaitLog waits for a log line with the text.
+func awaitLog(t *testing.T, r *replica, text string) {
 	t.Helper()
 	pgtest.Eventually(t, maxWait, "a log line with "+text, func() (bool, string) {
 		return len(r.logs.With(text)) > 0, strings.Join(r.logs.With(""), "\n")
 	})
-	return r.logs.With(text)[0]
 }
 
 // mustExec runs the statements as the superuser.

@@ -152,6 +152,9 @@ func (s statements) begin(number uint64) string {
 // timeout is successionTimeout. The memory is enough for a million locks, and is used only as needed.
 const readsLocks = `SET LOCAL statement_timeout = '10s'; SET LOCAL work_mem = '256MB'; `
 
+// asLogin lets a statement end sessions of the same login, even after SET ROLE.
+const asLogin = `SET LOCAL ROLE NONE; `
+
 // leftoverRows is the condition for rows of pg_locks that show the mark of another term than this one.
 func (s statements) leftoverRows(number uint64) string {
 	return fmt.Sprintf(`%s AND mode = 'ShareLock' AND objid::int8 %% 4 = 2 AND objid <> %d`, s.termRows, marker(number))

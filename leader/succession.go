@@ -133,9 +133,9 @@ const cannotEnd = "background leader cannot end transactions of earlier terms"
 // their row locks could block the work of this term for hours. What it cannot end, the next look tries again.
 func (e *Elector) endLeftovers(ctx, bounded context.Context, s *session) {
 	rows := e.statements.leftoverRows(e.held.number)
-	left, err := s.lookForHolders(bounded, holders(rows, "pg_signal_backend"))
+	left, err := s.lookForHolders(bounded, asLogin+holders(rows, "pg_signal_backend"))
 	left = slices.DeleteFunc(left, func(b holder) bool {
-		_, err := safesql.Query(bounded, s.conn, readsLocks+terminate(b.pid, rows))
+		_, err := safesql.Query(bounded, s.conn, asLogin+readsLocks+terminate(b.pid, rows))
 		return err == nil && b.pid != 0
 	})
 	if err != nil {

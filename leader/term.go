@@ -117,7 +117,7 @@ func (e *Elector) startTerm(ctx context.Context, s *session, sent time.Time) boo
 		return false
 	}
 	t := &term{Term: e.statements.guards(s), contexts: make(map[*termContext]struct{})}
-	t.Election, t.Jobs, t.Grace = e.key.String(), new(sync.Map), min(e.interval, time.Second)
+	t.Election, t.Jobs, t.Interval = e.key.String(), new(sync.Map), e.interval
 	t.Refused = func(isOver bool) {
 		e.metrics.refused.Inc()
 		if isOver {

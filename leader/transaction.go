@@ -72,14 +72,21 @@ func transactInPool(ctx context.Context, t *termctx.Term, pool *pgxpool.Pool, op
 		return err
 	}
 	defer func() {
-		ended := conn.Conn().IsClosed()
-		guardtx.Release(pool, conn, t.Grace)
-		if ended && err != nil && !errors.Is(err, ErrLeadershipLost) && !errors.Is(err, ErrCommitUnknown) {
-			ctx, cancel := context.WithTimeout(ctx, t.Grace)
-			defer cancel()
-			if _, answer := pool.Exec(ctx, t.Mark); refused(t, answer) != nil {
-				err = fmt.Errorf("%w: %w", ErrLeadershipLost, err)
-			}
+		if !conn.Conn().IsClosed() {
+			conn.Release()
+			return
+		}
+		// A commit must not be ended, and the next leader ends what a lost term leaves.
+		if err == nil || errors.Is(err, ErrCommitUnknown) ||
+			errors.Is(errors.Join(err, context.Cause(ctx)), ErrLeadershipLost) {
+			go guardtx.Discard(ctx, pool, conn, t.Grace(), "")
+			return
+		}
+		go guardtx.Discard(ctx, pool, conn, t.Grace(), t.End(conn.Conn().PgConn().PID()))
+		ctx, cancel := context.WithTimeout(ctx, t.Grace())
+		defer cancel()
+		if _, answer := pool.Exec(ctx, t.Mark); answer != nil && refused(t, answer) != nil {
+			err = fmt.Errorf("%w: %w", ErrLeadershipLost, err)
 		}
 	}()
 	return transact(ctx, t, conn, options, fn)
@@ -87,11 +94,11 @@ func transactInPool(ctx context.Context, t *termctx.Term, pool *pgxpool.Pool, op
 
 // transact runs the mark, fn, the guard and the commit.
 func transact(ctx context.Context, t *termctx.Term, db beginner, options pgx.TxOptions, fn func(pgx.Tx) error) error {
-	tx := &guardtx.Marked{Statement: t.Mark}
+	tx := &guardtx.Marked{}
 	var err, errMark error
 	tx.Send = func() { errMark = guardWith(ctx, tx.Tx, t.Mark) }
 	if conn, ok := db.(*pgxpool.Conn); ok && options.BeginQuery == "" { // saves a round trip
-		errMark = tx.BeginOn(ctx, conn, options)
+		errMark = tx.BeginOn(ctx, conn, options, t.Mark)
 		errMark = cmp.Or(refused(t, errMark), errMark)
 	} else if tx.Tx, err = db.BeginTx(ctx, options); err != nil {
 		return err
@@ -102,16 +109,16 @@ func transact(ctx context.Context, t *termctx.Term, db beginner, options pgx.TxO
 			tx.Mark() // it checks the server and the database, which the last guard does not
 		}
 	}
-	if err = cmp.Or(errMark, refused(t, tx.Err), err); err == nil {
+	if err = cmp.Or(errMark, err); err == nil {
 		err = guardWith(ctx, tx.Tx, t.LastGuard)
 	}
-	if errors.Is(err, errOtherServer) && tx.Tx.Conn() != nil {
-		_ = tx.Tx.Conn().Close(ctx) // otherwise the pool could lend it for the next transaction too
+	if c := tx.Tx.Conn(); c != nil && (errors.Is(err, errOtherServer) || guardtx.StaysReadOnly(c, err, t.Interval)) {
+		_ = c.Close(ctx) // otherwise the pool could lend it for the next transaction too
 	}
 	if err != nil {
 		return err
 	}
-	err = guardtx.Commit(ctx, db, tx.Tx, t.Grace)
+	err = guardtx.Commit(ctx, db, tx.Tx, t.Grace())
 	if err == nil || isServerError(err) || errors.Is(err, pgx.ErrTxCommitRollback) {
 		return err
 	}

@@ -177,3 +177,41 @@ func TestPostgresReadOnlyTransactionKeepsItsConnection(t *testing.T) {
 		t.Errorf("%d connections, want 1", got)
 	}
 }
+
+// R28: A connection that keeps a read-only default, which the database no longer has, is replaced.
+func TestPostgresWorkResumesWhenTheDatabaseIsWritableAgain(t *testing.T) {
+	t.Parallel()
+	db := withRow(t)
+	mustExec(t, db, "ALTER DATABASE "+db.Name+" SET default_transaction_read_only = on")
+	pool := db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = 2 })
+	openAll(t, pool)
+	mustExec(t, db, "SET default_transaction_read_only = off", "ALTER DATABASE "+db.Name+" RESET ALL")
+	requireWork(t, newReplica(t, pool, shortInterval).run(t))
+}
+
+// R34: The mark does not fix the snapshot before the application's first query.
+func TestPostgresSnapshotFollowsSettingsAndLocks(t *testing.T) {
+	t.Parallel()
+	const repeatable = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"
+	const lock = "LOCK work IN ACCESS SHARE MODE"
+	db := withRow(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
+	term := termOf(t, r)
+	for i, prepare := range []func(pgx.Tx) error{
+		executing(term, repeatable, lock, lock),
+		executing(term, "RESET ROLE", "SET LOCAL application_name = 'a;b'", repeatable+"; "+lock),
+		func(tx pgx.Tx) error {
+			return errors.Join(tx.QueryRow(term, "SHOW work_mem").Scan(nil),
+				tx.SendBatch(term, &pgx.Batch{QueuedQueries: []*pgx.QueuedQuery{{SQL: repeatable}}}).Close())
+		},
+	} {
+		var got int
+		if err := leader.BeginFunc(term, r.pool, func(tx pgx.Tx) error {
+			err := prepare(tx)
+			mustExec(t, db, updateRow)
+			return errors.Join(err, tx.QueryRow(term, "SELECT id FROM work").Scan(&got))
+		}); err != nil || got != i+1 {
+			t.Errorf("read %d, want %d; %v", got, i+1, err)
+		}
+	}
+}

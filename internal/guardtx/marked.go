@@ -5,37 +5,41 @@ package guardtx
 import (
 	"context"
 	"regexp"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-const space = `(?:\s|--[^\n]*(?:\n|$)|/\*(?:[^*]|\*+[^*/])*\*+/)*`
-
-var (
-	needsNoSnapshot = regexp.MustCompile(`(?i)^` + space + `(?:set|lock)\b`)
-	onlySettings    = regexp.MustCompile(`(?i)^(?:` + space + `set\b[^;]*;?)+` + space + `$`)
+const (
+	space     = `(?:\s|--[^\n]*(?:\n|$)|/\*(?:[^*]|\*+[^*/])*\*+/)*`
+	preparing = space + `(?:set|reset|show|lock)\s` // begins a statement that takes no snapshot
 )
 
-// Marked is a transaction that runs a query, its mark, before it can keep a lock.
+var (
+	prepares      = regexp.MustCompile(`(?i)^` + preparing)
+	onlyPrepares  = regexp.MustCompile(`(?i)^(?:` + preparing + `(?:[^;']|'[^']*')*;?)+` + space + `$`)
+	locks         = regexp.MustCompile(`(?i)(?:^|;)` + space + `lock\s`)
+	setsIsolation = regexp.MustCompile(`(?i)\bset\s+(?:local\s+|session\s+)?transaction(?:\s|_[idr])`)
+)
+
+// Marked is a transaction that runs a query, its mark, as early as it can.
 //
 // The first query fixes the snapshot of a transaction. After it, SET TRANSACTION fails, and LOCK comes too late for a
 // repeatable read. So the mark follows such statements if the application begins with them.
 type Marked struct {
 	pgx.Tx
-	Statement string // the mark
-	Send      func() // runs Statement on Tx
+	Send      func() // runs the mark on Tx
 	isMarked  bool   // the mark was sent with BEGIN
-	Err       error  // of a message that had the mark after statements of the application
-	isWorking bool
+	isWorking bool   // the mark stays
 }
 
 // BeginOn sends BEGIN and the mark in one round trip. It sets Tx, which needs a rollback after an error too.
-func (m *Marked) BeginOn(ctx context.Context, conn *pgxpool.Conn, options pgx.TxOptions) error {
+func (m *Marked) BeginOn(ctx context.Context, conn *pgxpool.Conn, options pgx.TxOptions, mark string) error {
 	var batch pgx.Batch
 	batch.BeginTx(options)
-	batch.Queue(m.Statement)
+	batch.Queue(mark)
 	results := conn.SendBatch(ctx, &batch)
 	m.Tx, m.isMarked = results.Tx(), true
 	return results.Close()
@@ -50,47 +54,59 @@ func (m *Marked) Mark() pgx.Tx {
 	return m.Tx
 }
 
-// Exec implements [pgx.Tx].
-func (m *Marked) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
-	if m.isWorking || !needsNoSnapshot.MatchString(sql) {
-		return m.Mark().Exec(ctx, sql, args...)
+// before returns the transaction, with the mark unless that would change what sql or a later SET TRANSACTION does.
+func (m *Marked) before(ctx context.Context, sql string) pgx.Tx {
+	if m.isWorking || !prepares.MatchString(sql) || !m.mustWaitFor(ctx, sql) {
+		return m.Mark()
 	}
 	if m.isMarked { // nothing else has happened yet
 		m.isMarked = false
-		if tag, err := m.Tx.Exec(ctx, "rollback and chain"); err != nil {
-			return tag, err
-		}
+		_, _ = m.Tx.Exec(ctx, "rollback and chain") // after an error, sql fails too
 	}
+	return m.Tx
+}
+
+func (m *Marked) mustWaitFor(ctx context.Context, sql string) bool {
 	switch {
-	case onlySettings.MatchString(sql):
-		return m.Tx.Exec(ctx, sql, args...)
-	case len(args) > 0 || m.Tx.Conn() == nil:
-		defer m.Mark()
-		return m.Tx.Exec(ctx, sql, args...)
+	case setsIsolation.MatchString(sql):
+		return true
+	case locks.MatchString(sql):
+		var level string
+		err := m.Tx.QueryRow(ctx, "SHOW transaction_isolation").Scan(&level)
+		return err != nil || level != string(pgx.ReadCommitted)
+	default:
+		return onlyPrepares.MatchString(sql)
 	}
-	// One message, so that no fault leaves a lock without the mark.
-	results, err := m.Tx.Conn().PgConn().Exec(ctx, sql+"\n; "+m.Statement).ReadAll()
-	if err != nil {
-		m.Err = err
-		return pgconn.CommandTag{}, err
+}
+
+// Exec implements [pgx.Tx].
+func (m *Marked) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
+	tag, err := m.before(ctx, sql).Exec(ctx, sql, args...)
+	if err == nil && !m.isWorking && !onlyPrepares.MatchString(sql) {
+		m.Mark()
 	}
-	m.isWorking = true
-	return results[max(0, len(results)-2)].CommandTag, nil
+	return tag, err
 }
 
 // Query implements [pgx.Tx].
 func (m *Marked) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
-	return m.Mark().Query(ctx, sql, args...)
+	return m.before(ctx, sql).Query(ctx, sql, args...)
 }
 
 // QueryRow implements [pgx.Tx].
 func (m *Marked) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
-	return m.Mark().QueryRow(ctx, sql, args...)
+	return m.before(ctx, sql).QueryRow(ctx, sql, args...)
 }
 
 // SendBatch implements [pgx.Tx].
 func (m *Marked) SendBatch(ctx context.Context, b *pgx.Batch) pgx.BatchResults {
-	return m.Mark().SendBatch(ctx, b)
+	var all strings.Builder
+	if !m.isWorking && b.Len() > 0 && prepares.MatchString(b.QueuedQueries[0].SQL) {
+		for _, query := range b.QueuedQueries {
+			all.WriteString(query.SQL + "\n;")
+		}
+	}
+	return m.before(ctx, all.String()).SendBatch(ctx, b)
 }
 
 // CopyFrom implements [pgx.Tx].

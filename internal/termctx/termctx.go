@@ -24,11 +24,16 @@ type Term struct {
 	LastGuard string
 	// Mark fails as Guard does. It lets the next leader find the transaction, but does not delay that leader.
 	Mark string
-	// Grace is how long a transaction waits for its server after a failure, or after its context has ended.
-	Grace time.Duration
+	// End returns the statement that ends a session if its transaction has the mark.
+	End func(pid uint32) string
+	// Interval is the elector's check interval.
+	Interval time.Duration
 	// Refused is called for each transaction that the server refuses. isOver says that the term has ended there.
 	Refused func(isOver bool)
 }
+
+// Grace returns how long a transaction waits for its server after a failure, or after its context has ended.
+func (t *Term) Grace() time.Duration { return min(t.Interval, time.Second) }
 
 type key struct{}
 

@@ -2,6 +2,7 @@ package leadertest
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -28,4 +29,13 @@ func (s *Server) notifyLocked(sender uint32, channel string) (listeners int) {
 		}
 	}
 	return listeners
+}
+
+// listenLocked runs LISTEN or UNLISTEN *.
+func (sess *session) listenLocked(sql string) []pgproto3.BackendMessage {
+	command, channel, _ := strings.Cut(sql, " ")
+	if sess.channels = append(sess.channels, channel); command == "UNLISTEN" {
+		sess.channels = nil
+	}
+	return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte(command)}}
 }

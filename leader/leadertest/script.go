@@ -72,9 +72,7 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 	case beginTerm.MatchString(sql):
 		return withKey(beginTerm, sql, sess.beginStatementLocked)
 	case secondLook.MatchString(sql):
-		return withKey(secondLook, sql, func(term lockkey.Key) []pgproto3.BackendMessage {
-			return sess.secondLookLocked(term, sql)
-		})
+		return withKey(secondLook, sql, func(k lockkey.Key) []pgproto3.BackendMessage { return sess.lookLocked(k, sql) })
 	case strings.HasPrefix(sql, "--"):
 		return []pgproto3.BackendMessage{&pgproto3.EmptyQueryResponse{}}
 	case poolerQuestion.MatchString(sql):
@@ -90,6 +88,8 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 				return oneValue("pooled")
 			}
 		})
+	case sql == "SHOW transaction_isolation":
+		return oneValue("read committed")
 	case sql == "SELECT 1":
 		return oneValue("1")
 	case sql == "SHOW idle_session_timeout":
@@ -104,12 +104,8 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 		return withKey(unlockCall, sql, func(key lockkey.Key) []pgproto3.BackendMessage {
 			return sess.unlockStatementLocked(key, sql)
 		})
-	case sql == "UNLISTEN *":
-		sess.channels = nil
-		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte("UNLISTEN")}}
-	case listenStatement.MatchString(sql):
-		sess.channels = append(sess.channels, listenStatement.FindStringSubmatch(sql)[1])
-		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte("LISTEN")}}
+	case listenStatement.MatchString(sql), sql == "UNLISTEN *":
+		return sess.listenLocked(sql)
 	case setIdleTimeout.MatchString(sql):
 		return sess.setIdleTimeoutLocked(setIdleTimeout.FindStringSubmatch(sql)[1], "")
 	case sql == "SELECT current_setting('plexsphere.leader', true)":
@@ -173,8 +169,8 @@ func (sess *session) beginStatementLocked(barrier lockkey.Key) []pgproto3.Backen
 	return oneValue("free")
 }
 
-// secondLookLocked answers whether the term goes on.
-func (sess *session) secondLookLocked(term lockkey.Key, sql string) []pgproto3.BackendMessage {
+// lookLocked answers whether the term goes on.
+func (sess *session) lookLocked(term lockkey.Key, sql string) []pgproto3.BackendMessage {
 	_, taken := sess.server.locks[term]
 	switch {
 	case sess.server.recovery:
