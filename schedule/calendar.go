@@ -98,21 +98,33 @@ func (c calendar) count(after, until time.Time) (n int64) {
 	return n
 }
 
-// replan returns the first due time of a job that had another spec. By that one, it last ran for last, and was next due
-// at planned. If a daily job moves to another hour, it neither runs twice that day nor leaves the day out.
-func (c calendar) replan(last, planned, now time.Time) time.Time {
-	due := c.next(later(last, now))
-	if hours, minutes := c.perDay(); hours*minutes != 1 {
-		return due
+// replan returns the first due time of a job that had the calendar old, by which it was next due at planned.
+//
+// If a daily, weekly or monthly job moves within its period, the result is in the period of planned, even if it has
+// passed. So no period has two runs or none.
+func (c calendar) replan(old calendar, planned, now time.Time) time.Time {
+	hours, minutes := c.perDay()
+	oldHours, oldMinutes := old.perDay()
+	if hours*minutes*oldHours*oldMinutes != 1 || c.wall.Month != old.wall.Month {
+		return c.next(now)
 	}
-	day := func(at time.Time) string { return at.In(c.zone).Format(time.DateOnly) }
-	if day(due) == day(last) {
-		return c.next(due)
-	}
-	for passed := c.next(now.Add(-25 * time.Hour)); passed.Before(due); passed = c.next(passed) {
-		if day(passed) == day(planned) && day(passed) > day(last) {
-			return passed
+	single := func(a, b uint64) bool { return bits.OnesCount64(a) == 1 && bits.OnesCount64(b) == 1 }
+	date := func(at time.Time, zone *time.Location) string { return at.In(zone).Format(time.DateOnly) }
+	first := planned.Add(old.offset(planned)).UTC() // day of the period
+	switch sameDays, sameWeekdays := c.wall.Dom == old.wall.Dom, c.wall.Dow == old.wall.Dow; {
+	case sameWeekdays && single(c.wall.Dom, old.wall.Dom) && !sameDays:
+		first = first.AddDate(0, 0, 1-first.Day())
+	case sameDays && single(c.wall.Dow, old.wall.Dow) && !sameWeekdays:
+		first = first.AddDate(0, 0, -int(first.Weekday()))
+	case (!sameDays || !sameWeekdays) && date(planned, old.zone) != date(now, old.zone):
+		if date(old.next(now.Add(-24*time.Hour)), old.zone) != date(now, old.zone) { // it has not run today
+			return c.next(now)
 		}
+		first = now.Add(c.offset(now)).UTC().AddDate(0, 0, 1)
+	}
+	due := c.next(first.AddDate(0, 0, -2))
+	for date(due, c.zone) < date(first, time.UTC) {
+		due = c.next(due)
 	}
 	return due
 }

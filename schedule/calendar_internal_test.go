@@ -102,3 +102,23 @@ func TestDailyJobRunsOnceADayWhileItsSpecChanges(t *testing.T) {
 		}
 	}
 }
+
+// S6: A job that moves within its day, week or month runs once in each.
+func TestChangedSpecKeepsOneRunInEachPeriod(t *testing.T) {
+	at := func(text string) time.Time { parsed, _ := time.Parse("2006-01-02 15", "2027-"+text); return parsed }
+	for _, c := range [][4]string{ // old spec, its due time, new spec, next due time; on Friday, 25 June, at 4:00
+		{"0 3 28 * *", "06-28 03", "0 3 20 * *", "06-20 03"},
+		{"0 3 24 * *", "07-24 03", "0 3 26 * *", "07-26 03"},
+		{"0 3 * * 4", "07-01 03", "0 3 * * 6", "07-03 03"},
+		{"0 3 * * *", "06-24 03", "0 5 * * *", "06-26 05"},
+		{"0 23 * * *", "06-24 23", "0 2 * * *", "06-25 02"},
+		{"0 3 * * *", "06-26 03", "0 5 * * 1-5", "06-28 05"},
+		{"0 3 * * 1", "06-28 03", "0 5 * * *", "06-25 05"},
+		{"0 3 * * *", "06-26 03", "@hourly", "06-25 05"},
+	} {
+		j := &Job{config: Config{Spec: c[2], Location: time.UTC}, calendar: calendarOf(t, c[2], "UTC")}
+		if got := j.plan(row{spec: c[0], zone: "UTC", due: at(c[1])}, at("06-25 04")).due; !got.Equal(at(c[3])) {
+			t.Errorf("%q: %v", c, got)
+		}
+	}
+}

@@ -27,7 +27,8 @@ type Leader interface {
 // Config configures a [Job].
 type Config struct {
 	// Name identifies the job in the table, and in the label and the log attribute loop. Required. It has up to 200 bytes
-	// of UTF-8, and must differ from the names of the other jobs and loops. With a new name, a job starts afresh.
+	// of UTF-8, and must differ from the names of the other jobs and loops of the Leader and of the Registerer. With a new
+	// name, a job starts afresh.
 	Name string
 
 	// Spec says when the job is due. Required. It is cron's five fields, as in "0 3 * * *"; or @hourly, @daily, @weekly,
@@ -39,6 +40,13 @@ type Config struct {
 
 	// Pool provides the connections, to the database of the leader's lock. Required. A job that waits holds none.
 	Pool *pgxpool.Pool
+
+	// Schema is the schema of the table. Empty means that the search_path decides when the job first needs it. Set it if
+	// the connections of Pool can have different search paths.
+	Schema string
+
+	// IsoLevel is the isolation level of the transaction of NewTx. Empty means the default of the connection.
+	IsoLevel pgx.TxIsoLevel
 
 	// Leader decides which replica runs the job. Required. Usually a *leader.Elector.
 	Leader Leader

@@ -57,7 +57,7 @@ func TestLongDueTimesCommitOnceUnderFaults(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		cmd.Env = append(os.Environ(), fmt.Sprintf(
 			"%s=postgres://postgres@%s/%s?sslmode=disable&application_name=%d", replicaDSN, networks[i].Addr(), db.Name, i))
-		if _, err := cmd.StdinPipe(); errors.Join(err, cmd.Start()) != nil {
+		if _, err := cmd.StdinPipe(); err != nil || cmd.Start() != nil {
 			t.Fatal("the replica does not start")
 		}
 		kill[i] = sync.OnceFunc(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })

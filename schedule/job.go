@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,8 @@ type Job struct {
 	due      atomic.Pointer[time.Time]                      // as last read
 
 	// Only Run uses these.
+	table     string    // with its schema, quoted; empty until it was found
+	role      string    // quoted
 	succeeded time.Time // the latest success that the metrics show
 	done      time.Time // the due time for which outside has last succeeded
 	doneAt    time.Time // when that run began
@@ -75,12 +78,9 @@ func (j *Job) lead(term context.Context) error {
 			backoff = min(max(2*backoff, time.Second), j.runner.Every, lookEvery)
 			wait = backoff
 		}
-		if wait > 0 {
-			select {
-			case <-term.Done():
-			case <-time.After(wait):
-			}
-		}
+		waiting, cancel := context.WithTimeout(term, wait)
+		<-waiting.Done()
+		cancel()
 	}
 	return nil
 }
@@ -90,7 +90,10 @@ func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
 	begin := time.Now()
 	r, now, err := j.read(term)
 	exists := err == nil && !r.due.IsZero()
-	if exists {
+	if exists && j.hasSpec(r) && r.due.After(j.calendar.next(j.calendar.next(now))) { // the metric becomes overdue
+		j.runner.Logger.WarnContext(term, "background job waits longer than its spec allows",
+			slog.String("loop", j.config.Name), slog.Time("due", r.due))
+	} else if exists {
 		j.due.Store(&r.due)
 	}
 	if r.lastSuccess.After(j.succeeded) {
@@ -120,12 +123,27 @@ func (j *Job) hasSpec(r row) bool {
 	return r.spec == j.config.Spec && r.zone == j.config.Location.String()
 }
 
-// plan returns the row with this job's spec and its next due time.
-func (j *Job) plan(r row, now time.Time) row {
+// calendarOf returns the calendar by which the row was planned, as far as this replica can read it.
+func (j *Job) calendarOf(r row) calendar {
 	if j.hasSpec(r) {
-		r.due = j.calendar.next(now)
-	} else {
-		r.spec, r.zone, r.due = j.config.Spec, j.config.Location.String(), j.calendar.replan(r.lastDue, r.due, now)
+		return j.calendar
+	}
+	zone, _ := time.LoadLocation(r.zone)
+	if old, err := parse(r.spec, cmp.Or(zone, j.config.Location)); err == nil {
+		return old
+	}
+	return j.calendar
+}
+
+// plan returns the row with this job's spec, and with the next due time if that of the row has passed.
+func (j *Job) plan(r row, now time.Time) row {
+	old := j.calendarOf(r)
+	if !r.due.After(now) {
+		r.due = old.next(now)
+	}
+	if !j.hasSpec(r) {
+		r.spec, r.zone = j.config.Spec, j.config.Location.String()
+		r.due = j.calendar.replan(old, r.due, later(r.lastDue, now))
 	}
 	return r
 }
@@ -139,9 +157,7 @@ func (j *Job) run(term context.Context, r row, now time.Time) (err error) {
 	next := r
 	next.lastDue, next.lastSuccess = due, now
 	next = j.plan(next, now)
-	if stored, err := parse(r.spec, j.config.Location); err == nil {
-		next.missed += stored.count(due, now)
-	}
+	next.missed += j.calendarOf(r).count(due, now)
 	if j.inside != nil {
 		panicked, err = j.runner.Call(term, func(ctx context.Context) error {
 			return j.write(ctx, r, next, func(tx pgx.Tx) error { return j.inside(ctx, tx, due) })

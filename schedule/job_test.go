@@ -1,6 +1,7 @@
 package schedule_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,8 @@ func TestDeploymentsNeitherSkipNorRepeatARun(t *testing.T) {
 	pool := db.Pool(t)
 	var runs atomic.Int64
 	pgtest.Eventually(t, 2*maxWait, "30 runs", func() (bool, string) {
-		r := newReplica(t, pool, "", "@every "+day.String()).run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
+		r := newReplica(t, pool, "", "@every "+day.String())
+		r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 			runs.Add(1)
 			return record(ctx, tx, due)
 		})
@@ -115,7 +117,9 @@ func TestWorkOutsideRunsAtLeastOnce(t *testing.T) {
 	var dues []time.Time
 	call := func(_ context.Context, due time.Time) error { dues = append(dues, due); return nil }
 	first := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
-	pgtest.Eventually(t, maxWait, "three failures", func() (bool, string) { return len(first.logs.With("broken")) > 2, "" })
+	pgtest.Eventually(t, maxWait, "three failures", func() (bool, string) {
+		return len(first.logs.With("broken")) > 2, ""
+	})
 	first.stop()
 	execute(t, db, "ALTER TABLE plexsphere_schedule DROP CONSTRAINT broken")
 	second := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
@@ -133,7 +137,8 @@ func TestRowAloneKeepsTwoLeadersApart(t *testing.T) {
 	for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeExec, pgx.QueryExecModeSimpleProtocol} {
 		fake := &leadertest.Elector{}
 		fake.Lead()
-		r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.DefaultQueryExecMode = mode }), "", "@every 20ms")
+		pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.DefaultQueryExecMode = mode })
+		r := newReplica(t, pool, "", "@every 20ms")
 		r.Leader, r.Name = fake, `it's "$1"; --`
 		r.run(t, record)
 		pgtest.Eventually(t, maxWait, "ten runs", func() (bool, string) {
@@ -185,7 +190,7 @@ func TestMissingRightsAreNamed(t *testing.T) {
 		run(t, func(context.Context, time.Time) error { calls.Add(1); return nil })
 	r.awaitLog(t, "run schedule.TableSQL")
 	execute(t, db, schedule.TableSQL+"; GRANT SELECT, INSERT ON plexsphere_schedule TO "+db.Name)
-	grant := `GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule TO "` + db.Name + `"`
+	grant := `GRANT SELECT, INSERT, UPDATE ON public.plexsphere_schedule TO ` + db.Name
 	r.awaitLog(t, "the role needs "+grant)
 	if calls.Load() != 0 {
 		t.Error("the job ran although it cannot record that")
@@ -240,5 +245,36 @@ func TestNewNamesWhatIsWrong(t *testing.T) {
 		if _, err := schedule.New(schedule.Config{Spec: spec}, nil); !strings.Contains(fmt.Sprint(err), cause) {
 			t.Errorf("%q: %v, want %q", spec, err, cause)
 		}
+	}
+}
+
+// S7: A job keeps its table when the search_path changes. Schema and IsoLevel take effect.
+func TestSearchPathLeadsToNoSecondTable(t *testing.T) {
+	t.Parallel()
+	for _, schema := range []string{"", "Our %s"} {
+		db := database(t)
+		execute(t, db, `CREATE SCHEMA tenant; CREATE SCHEMA "Our %s"`)
+		r := newReplica(t, db.Pool(t), "", "@every 20ms")
+		r.Schema, r.IsoLevel = schema, pgx.Serializable
+		r.run(t, func(ctx context.Context, tx pgx.Tx, _ time.Time) error {
+			_, err := tx.Exec(ctx, `SET search_path = tenant;
+				INSERT INTO public.runs SELECT now() WHERE current_setting('transaction_isolation') = 'serializable'`)
+			return err
+		})
+		await(t, db, "SELECT count(*) > 3 FROM runs")
+		await(t, db, `SELECT every(schemaname = '`+cmp.Or(schema, "public")+`') FROM pg_tables WHERE tablename ~ 'schedule'`)
+	}
+}
+
+// S4: A due time from a clock that was far ahead is reported, and the job becomes overdue.
+func TestDueTimeBeyondTheSpecIsReported(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, schedule.TableSQL+`;
+		INSERT INTO plexsphere_schedule VALUES ('1886156915/1', 'invoices', '@every 1s', 'UTC', now() + '1 year')`)
+	r := newReplica(t, db.Pool(t), "", "@every 1s").run(t, record)
+	r.awaitLog(t, "WARN background job waits longer than its spec allows")
+	if due := r.metric("due_timestamp_seconds", "invoices"); due > float64(time.Now().Unix()+1) {
+		t.Errorf("due at %f", due)
 	}
 }

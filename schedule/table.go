@@ -1,9 +1,11 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -28,15 +30,18 @@ const TableSQL = `CREATE TABLE IF NOT EXISTS plexsphere_schedule (
 	PRIMARY KEY (election, name)
 )`
 
-// The statements find the table by the application's search_path. So they name the schema of functions and operators,
+// The statements run with the application's search_path. So they name the schema of functions and operators,
 // because other roles may have put their own there.
 const (
+	tableName = "plexsphere_schedule"
+	findSQL   = `SELECT pg_catalog.quote_ident(current_user), coalesce(identity, '')
+		FROM pg_catalog.pg_identify_object('pg_catalog.pg_class'::pg_catalog.regclass, pg_catalog.to_regclass($1), 0)`
 	isJob   = `election OPERATOR(pg_catalog.=) $1 AND name OPERATOR(pg_catalog.=) $2`
 	readSQL = `SELECT pg_catalog.clock_timestamp(), next_due, last_due, last_success, coalesce(spec, ''),
-		coalesce(zone, ''), coalesce(missed, 0) FROM (SELECT) AS one LEFT JOIN plexsphere_schedule ON ` + isJob
-	insertSQL = `INSERT INTO plexsphere_schedule (election, name, spec, zone, next_due) VALUES ($1, $2, $3, $4, $5)
+		coalesce(zone, ''), coalesce(missed, 0) FROM (SELECT) AS one LEFT JOIN %s ON ` + isJob
+	insertSQL = `INSERT INTO %s (election, name, spec, zone, next_due) VALUES ($1, $2, $3, $4, $5)
 		ON CONFLICT DO NOTHING`
-	updateSQL = `UPDATE plexsphere_schedule SET spec = $3, zone = $4, next_due = $5, last_due = $6, last_success = $7,
+	updateSQL = `UPDATE %s SET spec = $3, zone = $4, next_due = $5, last_due = $6, last_success = $7,
 		missed = $8 WHERE ` + isJob + ` AND next_due OPERATOR(pg_catalog.=) $9`
 )
 
@@ -57,19 +62,36 @@ func (j *Job) read(term context.Context) (r row, now time.Time, err error) {
 	term, cancel := context.WithTimeout(term, tableTimeout)
 	defer cancel()
 	var due, lastDue, lastSuccess pgtype.Timestamptz
-	scan := func() error {
-		return j.config.Pool.QueryRow(term, readSQL, termctx.From(term).Election, j.config.Name).
-			Scan(&now, &due, &lastDue, &lastSuccess, &r.spec, &r.zone, &r.missed)
-	}
-	if err = scan(); code(err) == codeNoTable {
-		_, errCreate := j.config.Pool.Exec(term, TableSQL) // it can fail because another job was quicker
-		if err = scan(); code(err) == codeNoTable && errCreate != nil {
-			return r, now, fmt.Errorf("schedule: create table plexsphere_schedule: %w: "+
-				"run schedule.TableSQL as a role that may, and then %s", errCreate, j.grant())
+	if j.table == "" {
+		if err := j.findTable(term); err != nil {
+			return r, now, err
 		}
+	}
+	err = j.config.Pool.QueryRow(term, fmt.Sprintf(readSQL, j.table), termctx.From(term).Election, j.config.Name).
+		Scan(&now, &due, &lastDue, &lastSuccess, &r.spec, &r.zone, &r.missed)
+	if code(err) == codeNoTable {
+		j.table = ""
 	}
 	r.due, r.lastDue, r.lastSuccess = due.Time, lastDue.Time, lastSuccess.Time
 	return r, now, j.explain("read", err)
+}
+
+// findTable sets table and role, so that a later change of the search_path cannot lead to a second table.
+func (j *Job) findTable(term context.Context) error {
+	name := tableName
+	if j.config.Schema != "" {
+		name = pgx.Identifier{j.config.Schema, name}.Sanitize()
+	}
+	find := func() error { return j.config.Pool.QueryRow(term, findSQL, name).Scan(&j.role, &j.table) }
+	err := find()
+	if err == nil && j.table == "" {
+		_, errCreate := j.config.Pool.Exec(term, strings.Replace(TableSQL, tableName, name, 1)) // another job may be quicker
+		if err = find(); err == nil && j.table == "" {
+			return fmt.Errorf("schedule: create table %s: %w: run schedule.TableSQL as a role that may, and let %s use "+
+				"its schema", name, cmp.Or(errCreate, errors.New("the search_path has changed")), j.role)
+		}
+	}
+	return j.explain("find", err)
 }
 
 // write replaces the row, but only if it still has the due time that was read. Then it runs work, if there is any, in
@@ -84,8 +106,8 @@ func (j *Job) write(term context.Context, read, r row, work func(pgx.Tx) error) 
 	if !read.due.IsZero() {
 		statement, values = updateSQL, append(values, nullable(r.lastDue), nullable(r.lastSuccess), r.missed, read.due)
 	}
-	return leader.BeginFunc(term, j.config.Pool, func(tx pgx.Tx) error {
-		switch tag, err := tx.Exec(term, statement, values...); {
+	return leader.BeginTxFunc(term, j.config.Pool, pgx.TxOptions{IsoLevel: j.config.IsoLevel}, func(tx pgx.Tx) error {
+		switch tag, err := tx.Exec(term, fmt.Sprintf(statement, j.table), values...); {
 		case err != nil:
 			return j.explain("write", err)
 		case tag.RowsAffected() == 0:
@@ -117,14 +139,10 @@ func (j *Job) explain(verb string, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case code(err) == codeNoRight:
-		return fmt.Errorf("schedule: %s due time: %w: the role needs %s", verb, err, j.grant())
+	case code(err) == codeNoRight && j.table != "":
+		return fmt.Errorf("schedule: %s due time: %w: the role needs GRANT SELECT, INSERT, UPDATE ON %s TO %s",
+			verb, err, j.table, j.role)
 	default:
 		return fmt.Errorf("schedule: %s due time: %w", verb, err)
 	}
-}
-
-func (j *Job) grant() string {
-	role := pgx.Identifier{j.config.Pool.Config().ConnConfig.User}
-	return "GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule TO " + role.Sanitize()
 }
