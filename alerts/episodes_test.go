@@ -59,15 +59,22 @@ func TestTwoRuleFilesKeepTheirOwnThresholds(t *testing.T) {
 // A gap of ten minutes has certainly paged.
 func TestQueriesForGrafanaNeedNoRecordingRules(t *testing.T) {
 	t.Parallel()
+	requireWarnings(t, grafanaQueries(t, alerts.Params{}), "short", "long", "two")
+}
+
+// grafanaQueries returns Grafana's rules in a form that promtool can run.
+func grafanaQueries(t *testing.T, p alerts.Params) []shippedRule {
+	t.Helper()
+	p.Format, p.DataSourceUID = alerts.FormatGrafana, "prom"
 	var file struct {
 		Groups []struct {
 			Rules []struct {
-				Title string
-				Data  []struct{ Model struct{ Expr string } }
+				Title, For string
+				Data       []struct{ Model struct{ Expr string } }
 			}
 		}
 	}
-	content := mustRules(t, alerts.Params{Format: alerts.FormatGrafana, DataSourceUID: "prom"})
+	content := mustRules(t, p)
 	if err := yaml.Unmarshal([]byte(content), &file); err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +83,7 @@ func TestQueriesForGrafanaNeedNoRecordingRules(t *testing.T) {
 	}
 	var rules []shippedRule
 	for _, rule := range file.Groups[0].Rules {
-		rules = append(rules, shippedRule{Alert: rule.Title, Expr: rule.Data[0].Model.Expr})
+		rules = append(rules, shippedRule{Alert: rule.Title, For: rule.For, Expr: rule.Data[0].Model.Expr})
 	}
-	requireWarnings(t, rules, "short", "long", "two")
+	return rules
 }

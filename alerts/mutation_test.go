@@ -23,6 +23,7 @@ import (
 // name of the mutant.
 func equivalentMutants() map[string]map[string]string {
 	const (
+		onlyText  = "the window only says which failures the description calls recent"
 		oneIsOne  = "successful passes have only one result"
 		otherSide = "the other operand has the matcher, and only equal labels match"
 		whole     = "increase() returns a whole number, except for its extrapolation"
@@ -59,6 +60,8 @@ func equivalentMutants() map[string]map[string]string {
 		"LeaderExporterOnStandby":        downtime(),
 		"LeaderExporterDown":             exporterDown,
 		"BackgroundLoopFailing": {
+			"range 6, 6h, becomes 10800000ms":                     onlyText,
+			"range 6, 6h, becomes 43200000ms":                     onlyText,
 			"comparison 2, >, becomes >=":                         whole,
 			fmt.Sprintf(labels, 4) + "deployment, instance, loop": oneIsOne,
 			fmt.Sprintf(labels, 8) + "deployment, instance, loop": oneIsOne,

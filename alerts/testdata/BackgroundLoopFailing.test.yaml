@@ -129,3 +129,57 @@ tests:
       - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="ok"}', values: '0+4x60'}
     alert_rule_test:
       - {eval_time: 10m, alertname: BackgroundLoopFailing, exp_alerts: []}
+  - name: a job fails on two replicas until it is overdue
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_missed_total{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="error"}', values: '0 1x70'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="panic"}', values: '0 2x70'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="b", loop="sweep", result="error"}', values: '0 4x70'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="lost"}', values: '0 1x70'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: BackgroundLoopFailing, exp_alerts: []}
+      - eval_time: 915s
+        alertname: BackgroundLoopFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, deployment: prod, loop: sweep}
+            exp_annotations:
+              summary: The background loop sweep of deployment prod fails.
+              description: 'For at least 5m, more passes of the loop sweep of deployment prod have failed than succeeded. Recently failed passes: 7.'
+              runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
+  - name: a job is one second past its grace period
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="sweep"}', values: '14x70'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_missed_total{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="error"}', values: '0 1x70'}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (ALERTS{alertname="BackgroundLoopFailing", alertstate="firing"})
+        eval_time: 915s
+        exp_samples:
+          - {labels: '{deployment="prod", loop="sweep"}', value: 1}
+  - name: a job is overdue without a failure
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_missed_total{deployment="prod", instance="a", loop="sweep"}', values: '0x70'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="error"}', values: '0x70'}
+    alert_rule_test:
+      - {eval_time: 16m, alertname: BackgroundLoopFailing, exp_alerts: []}
+  - name: failures count by their number once a job has become a ticker
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_loop_missed_total{deployment="prod", instance="a", loop="sweep"}', values: '0x4 stale'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="error"}', values: '0+1x40'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="ok"}', values: '0x40'}
+    alert_rule_test:
+      - {eval_time: 390s, alertname: BackgroundLoopFailing, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (ALERTS{alertname="BackgroundLoopFailing", alertstate="firing"})
+        eval_time: 405s
+        exp_samples:
+          - {labels: '{deployment="prod", loop="sweep"}', value: 1}

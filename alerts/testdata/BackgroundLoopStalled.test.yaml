@@ -127,3 +127,16 @@ tests:
       - expr: sum by (deployment, instance, loop) (ALERTS{alertname="BackgroundLoopStalled", alertstate="firing"})
         eval_time: 1605s
         exp_samples: []
+  - name: a pass ignores its time limit
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="sweep"}', values: '1x90'}
+      - {series: 'plexsphere_background_loop_timeout_seconds{deployment="prod", instance="a", loop="sweep"}', values: '300x90'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="ok"}', values: '0x90'}
+    alert_rule_test:
+      - {eval_time: 1245s, alertname: BackgroundLoopStalled, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (ALERTS{alertname="BackgroundLoopStalled", alertstate="firing"})
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{deployment="prod", loop="sweep"}', value: 1}

@@ -13,7 +13,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, instance: a, worker: outbox}
             exp_annotations:
               summary: The worker outbox of deployment prod has used up its restarts.
-              description: For at least 55s, plexsphere_worker_exhausted has been 1 for the worker outbox on a, deployment prod. The worker does not run again until you restart its process.
+              description: For at least 55s, plexsphere_worker_exhausted has been 1 for the worker outbox on a, deployment prod. Unless the service sets RetryExhausted, the worker stays down until you restart its process.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerExhausted.md
   - name: a worker runs
     interval: 5s

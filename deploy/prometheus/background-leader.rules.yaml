@@ -295,6 +295,96 @@ groups:
                 ))
             )
           )
+      # Since when a Ticker has had no success on any replica. No process knows this.
+      - record: background_leader:loop_waiting_since:timestamp
+        expr: |
+          max by (deployment, loop) (
+            label_replace(
+              last_over_time(plexsphere_background_loop_last_success_timestamp_seconds[1m15s]),
+              "reason", "1", "", ""
+            ) or label_replace(
+              # The rule remembers its result. It starts anew after an hour without one.
+              last_over_time(background_leader:loop_waiting_since:timestamp[1h])
+              or on (deployment, loop) time() + 0 * max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[40s])),
+              "reason", "2", "", ""
+            ) or label_replace(
+              # Time without a leader does not count.
+              last_over_time(background_leader:loop_waiting_since:timestamp[1h]) + 15
+              and on (deployment) (
+                background_leader:unled:replicas or background_leader:crashing:terms
+                or max_over_time(background_leader_planned_downtime[1m5s:15s]) == 1
+              ),
+              "reason", "3", "", ""
+            ) or label_replace(
+              # A tick may have succeeded while Prometheus was down, on a replica that is gone.
+              last_over_time(plexsphere_background_loop_due_timestamp_seconds[1h]) < time()
+              unless on (deployment, loop) last_over_time(background_leader:loop_waiting_since:timestamp[1m25s]),
+              "reason", "4", "", ""
+            )
+          )
+          # Forget a Ticker that was removed.
+          and on (deployment, loop) (
+            max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[40s]))
+            or last_over_time(background_leader:loop_waiting_since:timestamp[1h]) and on (deployment) (
+              background_leader:unled:replicas or background_leader:crashing:terms
+              or max_over_time(background_leader_planned_downtime[1m5s:15s]) == 1
+            )
+          )
+      # Present while work is due and a replica leads: for how long it has been due.
+      - record: background_leader:loop_late:seconds
+        expr: |
+          time() - min by (deployment, loop) (
+            label_replace(
+              # The leader says it.
+              last_over_time(plexsphere_background_loop_due_timestamp_seconds[40s])
+              unless on (deployment, instance)
+                max by (deployment, instance) (last_over_time(plexsphere_background_leader[40s])) == 0,
+              "reason", "1", "", ""
+            ) or label_replace(
+              # A handover delays a Ticker by up to one period. Up to an hour of that is tolerated.
+              background_leader:loop_waiting_since:timestamp
+              + on (deployment, loop) max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[40s]))
+              + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[40s])), 3600),
+              "reason", "2", "", ""
+            )
+          ) > 0
+          unless on (deployment) (
+            background_leader:unled:replicas or background_leader:crashing:terms
+            or max_over_time(background_leader_planned_downtime[1m5s:15s]) == 1
+          )
+      # When the rules last saw a failed pass.
+      - record: background_leader:loop_failure:timestamp
+        expr: |
+          time() + 0 * (
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1m15s]))) > 0
+          )
+          or max by (deployment, loop) (last_over_time(background_leader:loop_failure:timestamp[1h]))
+            and on (deployment, loop) last_over_time(plexsphere_background_loop_running[40s])
+      # Present if a Ticker has failed since its last success, or a job since its due time.
+      - record: background_leader:loop_unrepaired:timestamp
+        expr: |
+          background_leader:loop_failure:timestamp > on (deployment, loop) (
+            background_leader:loop_waiting_since:timestamp + 75
+            or on (deployment, loop) max by (deployment, loop) (last_over_time(plexsphere_background_loop_due_timestamp_seconds[40s]))
+          )
+      # For a loop with a time limit: its pass, if one runs, began before this time.
+      - record: background_leader:loop_pass_start:timestamp
+        expr: |
+          time() + 0 * (
+            max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[40s]))
+            unless on (deployment, instance, loop) (
+              max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[1m15s])) == 0
+              and on (deployment, instance, loop)
+                last_over_time(plexsphere_background_loop_running[40s] offset 1m15s) == 1
+            )
+          )
+          or max by (deployment, instance, loop) (last_over_time(background_leader:loop_pass_start:timestamp[1h]))
+            and on (deployment, instance, loop) last_over_time(plexsphere_background_loop_timeout_seconds[40s])
+      # Present while a loop has a time limit, and no pass has exceeded it.
+      - record: background_leader:loop_within_limit:seconds
+        expr: |
+          time() - background_leader:loop_pass_start:timestamp
+          < on (deployment, instance, loop) max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[40s]))
       # 1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than 2 S + T.
       - record: background_leader:exactly_one:bool
         expr: |
@@ -564,16 +654,24 @@ groups:
           summary: An exporter{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} cannot save its history.
           description: For at least 5m, the exporter {{ $labels.instance }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has kept new terms only in memory. It loses them when it stops. Its status page and its log have the reason.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterHistoryNotSaved.md
-      # max(60 CI, 20 S): A single failed pass is outside the window before the alert fires.
+      # max(60 CI, 20 S): A single failed pass is outside the window before the alert fires, unless it leaves work overdue.
       - alert: BackgroundLoopFailing
         expr: |
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m])))
-          >
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m])))
-          or
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h]))) > 1.5
-          and
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h]))) == 0
+          (
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m])))
+            >
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m])))
+            or
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h]))) > 1.5
+            and
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h]))) == 0
+          )
+          # A scheduled job retries at once, so the number of its failures says little.
+          unless max by (deployment, loop) (last_over_time(plexsphere_background_loop_missed_total[40s]))
+          # Work is overdue because it has failed.
+          or sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h])))
+            and on (deployment, loop) background_leader:loop_late:seconds > 600
+            and on (deployment, loop) background_leader:loop_unrepaired:timestamp
         for: 5m
         labels:
           severity: warning
@@ -581,12 +679,31 @@ groups:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} fails.
           description: 'For at least 5m, more passes of the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} have failed than succeeded. Recently failed passes: {{ $value | printf "%.0f" }}.'
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
-      # max(180 CI, 60 S): A healthy pass takes less time.
+      # max(60 CI, 20 S): The window is the grace period. After it, a new leader still has time to start the work.
+      - alert: BackgroundLoopOverdue
+        expr: |
+          max by (deployment, loop) (background_leader:loop_late:seconds > 600)
+          # BackgroundLoopStalled reports a pass that does not end.
+          unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[40s]) == 1
+          # BackgroundLoopFailing reports one that has failed.
+          unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
+          # BackgroundWorkerExhausted reports a worker with the name of the loop.
+          unless on (deployment, loop)
+            label_replace(last_over_time(plexsphere_worker_exhausted[40s]) == 1, "loop", "$1", "worker", "(.*)")
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
+          description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass runs.
+          runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
+      # max(180 CI, 60 S): A healthy pass takes less time. If the loop has a Timeout, the wait begins after it.
       - alert: BackgroundLoopStalled
         expr: |
           max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[40s])) == 1
           and
           max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[1m])) == 0
+          unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds
         for: 15m
         labels:
           severity: warning
@@ -603,5 +720,5 @@ groups:
           severity: warning
         annotations:
           summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has used up its restarts.
-          description: For at least 55s, plexsphere_worker_exhausted has been {{ $value }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment {{ $labels.deployment }}. The worker does not run again until you restart its process.
+          description: For at least 55s, plexsphere_worker_exhausted has been {{ $value }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment {{ $labels.deployment }}. Unless the service sets RetryExhausted, the worker stays down until you restart its process.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerExhausted.md

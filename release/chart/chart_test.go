@@ -95,7 +95,7 @@ func TestPrometheusRuleHasTheGeneratedRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := exec.CommandContext(t.Context(), "promtool", "check", "rules", path).CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "SUCCESS: 35 rules found") {
+	if err != nil || !strings.Contains(string(out), "SUCCESS: 42 rules found") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	if !strings.Contains(string(content), "{{ $labels.deployment }}") {

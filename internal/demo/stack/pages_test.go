@@ -26,11 +26,13 @@ func TestPagesFireOnceAndResolve(t *testing.T) {
 	for _, sc := range scenarios() {
 		free <- struct{}{}
 		started := make(chan struct{})
+		next := sync.OnceFunc(func() { close(started) })
 		running.Go(func() { // t.Parallel would limit them to the number of processors, but they mostly wait
 			defer func() { <-free }()
+			defer next() // -run may leave the scenario out
 			t.Run(sc.name, func(t *testing.T) {
 				func() {
-					defer close(started)
+					defer next()
 					b.deployments[sc.name].start(t)
 				}()
 				b.play(t, sc)

@@ -272,6 +272,20 @@ func workScenarios() []scenario {
 			heal:   whole("BackgroundLoopStalled"),
 		},
 		{
+			name: "overdue", weight: 3, loopInterval: 3 * time.Second,
+			alerts: []expected{{
+				"BackgroundLoopOverdue", "warning",
+				map[string]string{"loop": loop},
+				"The background loop actions-timeout of deployment overdue is overdue.",
+				"For at least 30s, the loop actions-timeout of deployment overdue has been overdue. ",
+			}},
+			inject: func(t *testing.T, d *testDeployment) { d.replace(t, "--break="+loop+"=exit", "--worker-backoff=1h") },
+			heal: func(t *testing.T, d *testDeployment) {
+				d.consult(t, "BackgroundLoopOverdue", "loop_due_timestamp_seconds", `,"-`)
+				d.replace(t)
+			},
+		},
+		{
 			name: "exhausted",
 			alerts: []expected{{
 				"BackgroundWorkerExhausted", "warning",

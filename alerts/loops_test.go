@@ -1,0 +1,152 @@
+package alerts_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/alerts"
+)
+
+func tickerStories() []loopStory {
+	return []loopStory{
+		{
+			name: "daily ticker is replaced every 20 hours", every: day, processes: leaders(0, 20*hour, 27*hour),
+			alert: "Overdue", fires: span{25*hour + 20, 27 * hour},
+		},
+		{
+			name: "handover skips a day", every: day,
+			processes: []process{
+				{lives: span{10, day + 5}, leads: span{10, day + 5}},
+				{lives: span{0, 27 * hour}, leads: span{day + 5, 27 * hour}},
+			},
+			alert: "Overdue", fires: span{25*hour + 30, 27 * hour},
+		},
+		{
+			name: "daily ticker always fails", every: day, fails: span{0, 2 * day}, processes: leaders(0, 26*hour, 27*hour),
+			alert: "Failing", fires: span{day + 20, 27 * hour},
+		},
+		{
+			name: "hourly ticker fails twice", every: hour, fails: span{0, 150}, processes: leaders(0, 200),
+			alert: "Failing", fires: span{80, 180},
+		},
+		{
+			name: "ticker is never started", every: 10, unstarted: true, processes: leaders(0, hour),
+			alert: "Overdue", fires: span{30, hour},
+		},
+		{
+			name: "ticker runs when the deployments stop", every: 15, processes: leaders(0, 14, 28, 42, 56, 90),
+			alert: "Overdue", fires: span{50, 70}, grafana: true,
+		},
+		{name: "deployment delays an hourly ticker", every: hour, processes: leaders(0, 119, 200)},
+		{name: "replica with the last success is gone", every: 3 * hour, processes: leaders(0, 190, 380)},
+		{name: "ticker is removed", every: 10, processes: append(leaders(0, 15),
+			process{lives: span{15, 90}, leads: span{15, 90}, removed: true})},
+		{name: "older release leads", every: 10, processes: []process{
+			{lives: span{0, 90}, leads: span{0, 90}, old: true}, {lives: span{30, 90}},
+		}},
+	}
+}
+
+func downtimeStories() []loopStory {
+	night := append(leaders(0, 110), leaders(240, 420)...)
+	return []loopStory{
+		{name: "hourly ticker after planned downtime", every: hour, planned: span{110, 240}, processes: night},
+		{name: "hourly ticker after an outage", every: hour, processes: night},
+		{name: "planned downtime with a leader", every: 10, unstarted: true, planned: span{0, 50}, processes: leaders(0, 50)},
+		{
+			name: "ticker waits for its tick after planned downtime", every: 25, planned: span{5, 60},
+			processes: append(leaders(0, 5), leaders(60, 90)...), grafana: true,
+		},
+		{name: "nobody leads", every: 10, processes: []process{{lives: span{0, hour}}}},
+		{
+			name: "planned downtime resets the timer", every: 3 * hour, planned: span{110, 240}, processes: night,
+			alert: "Overdue", fires: span{400, 420},
+		},
+		{
+			name: "Prometheus misses a success", every: 3 * hour, blind: span{175, 195}, processes: leaders(0, 190, 300),
+		},
+		{
+			name: "Prometheus is down for hours", every: 3 * hour, blind: span{30, 270}, processes: leaders(0, 190, 330),
+		},
+		{
+			name: "Prometheus remembers across a restart", every: 3 * hour, blind: span{120, 140},
+			processes: leaders(0, 110, 280), alert: "Overdue", fires: span{260, 280},
+		},
+	}
+}
+
+func jobStories() []loopStory {
+	const end = 100
+	all := []loopStory{
+		{name: "daily job always fails", fails: span{0, end}, alert: "Failing", fires: span{40, end}, grafana: true},
+		{
+			name: "job of 20 minutes always fails", takes: 20, timeout: 30, fails: span{0, end},
+			alert: "Failing", fires: span{50, end},
+		},
+		{name: "retries succeed", fails: span{0, 28}},
+		{name: "healthy job of 20 minutes", takes: 20, timeout: 30, grafana: true},
+		{name: "new leader starts a long job at once", takes: 40, timeout: 45, processes: leaders(30, end)},
+		{name: "row was unreadable before a long run", takes: 40, timeout: 45, rowFails: span{2, 10}},
+		{name: "row is never readable", rowFails: span{0, end}, alert: "Failing", fires: span{40, end}},
+		{name: "job is never started", unstarted: true, alert: "Overdue", fires: span{40, end}},
+		{name: "job hangs", takes: day, alert: "Stalled", fires: span{40, end}},
+		{name: "job ignores its limit", takes: day, timeout: 30, alert: "Stalled", fires: span{75, end}, grafana: true},
+	}
+	for i := range all {
+		all[i].every, all[i].firstDue = day, 20
+		if all[i].processes == nil {
+			all[i].processes = leaders(0, end)
+		}
+	}
+	return all
+}
+
+// Work that does not happen fires one alert, without a break. Healthy work fires none.
+func TestEachFaultOfALoopFiresOneAlert(t *testing.T) {
+	t.Parallel()
+	p := alerts.Params{EvaluationInterval: 5 * time.Minute, Selector: `deployment="prod"`}
+	prometheus := rulesFor(t, p, "BackgroundLoopFailing BackgroundLoopOverdue BackgroundLoopStalled")
+	grafana := slices.DeleteFunc(grafanaQueries(t, p), func(r shippedRule) bool {
+		return !strings.HasPrefix(r.Alert, "BackgroundLoop")
+	})
+	for _, s := range slices.Concat(tickerStories(), downtimeStories(), jobStories()) {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			s.check(t, prometheus)
+			if s.grafana {
+				t.Run("Grafana", func(t *testing.T) { s.check(t, grafana) })
+			}
+		})
+	}
+}
+
+func (s loopStory) check(t *testing.T, rules []shippedRule) {
+	t.Helper()
+	rules = slices.Clone(rules)
+	for i, r := range rules { // while Prometheus is down, no rule has a result
+		rules[i].Expr = fmt.Sprintf("(%s) unless on () vector(time() / 60) >= %d < %d", r.Expr, s.blind[0], s.blind[1])
+	}
+	var checks strings.Builder
+	for minute := 0; minute < s.end(); minute += 5 {
+		alert, want := "", ""
+		if s.fires.has(minute) {
+			want = fmt.Sprintf(`{labels: '{alertname="BackgroundLoop%s"}', value: 1}`, s.alert)
+		} else if (span{s.fires[0] - 10, s.fires[1] + 10}).has(minute) {
+			alert = s.alert
+		}
+		fmt.Fprintf(&checks, `
+      - expr: sum by (alertname) (ALERTS{alertstate="firing",alertname!="BackgroundLoop%s"})
+        eval_time: %dm
+        exp_samples: [%s]`, alert, minute, want)
+	}
+	runTests(t, ruleFile(t, rules), `
+rule_files: [`+shipped+`]
+evaluation_interval: 5m
+tests:
+  - interval: 30s
+    input_series:
+`+s.series()+"    promql_expr_test:"+checks.String())
+}
