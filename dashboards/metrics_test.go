@@ -85,7 +85,7 @@ func exported(tb testing.TB) map[string][]string {
 	for name := range r.labels {
 		r.labels[name] = append(r.labels[name], "deployment", "instance", "pod")
 	}
-	r.labels["ALERTS"] = []string{"alertname", "alertstate", "deployment"}
+	r.labels["ALERTS"] = []string{"alertname", "alertstate", "deployment", "loop"}
 	for _, rule := range shippedRules(tb) {
 		if rule.Record != "" {
 			r.labels[rule.Record] = []string{"deployment", "election", "kind", "witness"}

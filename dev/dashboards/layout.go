@@ -84,6 +84,9 @@ func deployment() *dashboard.DashboardBuilder {
 			{12, runningPassesPanel()},
 			{24, loopsPanel()},
 		}},
+		{40, "Passes in this time range", 8, []placed{
+			{24, loopPassesPanel()},
+		}},
 		{22, "Workers", 10, []placed{
 			{24, workersPanel()},
 		}},

@@ -51,6 +51,18 @@ func serverRole() []state { return []state{{0, "primary", green}, {1, "hot stand
 
 func alertState() []state { return []state{{0, "not firing", green}, {1, "firing", red}} }
 
+// loopStates returns the states of loopState.
+func loopStates() []state {
+	return []state{
+		{-5, "failing", red},
+		{-4, "stalled", red},
+		{-3, "overdue", red},
+		{-2, "late", orange},
+		{-1, "had failures", orange},
+		{0, "no problem", plain},
+	}
+}
+
 func visibleState() []state { return []state{{0, "no", orange}, {1, "yes", green}} }
 
 func foreignState() []state {

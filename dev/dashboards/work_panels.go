@@ -29,21 +29,38 @@ func runningPassesPanel() *dashboard.PanelBuilder {
 }
 
 func loopsPanel() *dashboard.PanelBuilder {
-	const noPasses = "no passes"
 	return panel{
 		title: "Loops",
-		description: "What each loop did in the selected time range, on all replicas. The numbers are estimates of " +
-			"Prometheus. The last columns are the median duration, the duration that 95 % of the passes did not exceed, and " +
-			"the time since the last success. A self-paced loop has no passes: it runs on one replica all the time.",
+		description: "Each loop and scheduled job, with problems first. A red state is an alert that fires. \"late\" means " +
+			"due for over two minutes, and not running. \"Last success\" is the time since then. \"Due in\" is what the " +
+			"leader expects, and negative until due work has succeeded. Only a ticker has a period. Only a scheduled job " +
+			"counts missed due times. Prometheus cannot see those that a replica counts before its first scrape.",
 	}.table(
 		[]label{{"loop", "Loop", 0}},
+		column{title: "State", query: loopState(), states: loopStates(), sorts: true, width: 110},
 		column{title: "Running", query: runningPasses(), width: 80},
+		column{title: "Last success", query: lastSuccess(), unit: units.Seconds, missing: "none seen", width: 105},
+		column{title: "Due in", query: dueIn(), unit: units.Seconds, missing: "no due time", width: 105},
+		column{title: "Period", query: loopSetting("interval"), unit: units.Seconds, missing: "none", width: 85},
+		column{title: "Missed", query: missedInRange(), states: problems(), missing: "not counted", width: 105},
+	)
+}
+
+func loopPassesPanel() *dashboard.PanelBuilder {
+	const noPasses = "no passes"
+	return panel{
+		title: "Passes of each loop",
+		description: "What each loop did in the selected time range, on all replicas. The numbers are estimates of " +
+			"Prometheus. The last columns are the median duration, the duration that 95 % of the passes did not exceed, and " +
+			"the time limit of a pass. A self-paced loop has no passes: it runs on one replica all the time.",
+	}.table(
+		[]label{{"loop", "Loop", 0}},
 		column{title: "Successful", query: passesInRange("ok"), missing: noPasses, width: 90},
 		column{title: "Failed", query: passesInRange("error|panic"), states: problems(), missing: noPasses, width: 85},
 		column{title: "Lost", query: passesInRange("lost"), missing: noPasses, width: 85},
 		column{title: "Median", query: passDuration("0.5"), unit: units.Seconds, missing: noPasses, width: 85},
 		column{title: "95 %", query: passDuration("0.95"), unit: units.Seconds, missing: noPasses, width: 85},
-		column{title: "Last success", query: lastSuccess(), unit: units.Seconds, missing: "none yet", width: 105},
+		column{title: "Time limit", query: loopSetting("timeout"), unit: units.Seconds, missing: "none", width: 105},
 	)
 }
 
@@ -51,7 +68,7 @@ func workersPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Workers",
 		description: "Each worker, on all replicas. A worker that does not run on a replica is finished, waits for a " +
-			"restart, or is exhausted. An exhausted worker does not run again until you restart its process.",
+			"restart, or is exhausted. Without RetryExhausted, an exhausted worker stays down until its process ends.",
 	}.table(
 		[]label{{"worker", "Worker", 0}},
 		column{title: "Replicas", query: perWorker("count", "plexsphere_worker_up"), width: 90},

@@ -1,6 +1,9 @@
 package dashboards
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // ticks applies a function to the passes with these results, by replica, loop and result.
 func ticks(function, window, results string) string {
@@ -25,10 +28,43 @@ func passDuration(quantile string) string {
 		quantile, selector("plexsphere_background_loop_tick_duration_seconds_bucket"))
 }
 
-// lastSuccess is the time since the last successful pass of each loop. It is absent if there was none.
+// lastSuccess is the time since the last successful pass of each loop. A replica that is gone counts if it was
+// scraped in the time range.
 func lastSuccess() string {
-	return fmt.Sprintf("time() - max by (loop) (%s)",
+	return fmt.Sprintf("time() - max by (loop) (last_over_time(%s[$__range]))",
 		selector("plexsphere_background_loop_last_success_timestamp_seconds"))
+}
+
+// dueIn is the time until each loop is due on the leader.
+func dueIn() string {
+	return fmt.Sprintf("min by (loop) (%s unless on (deployment, instance) %s == 0) - time()",
+		selector("plexsphere_background_loop_due_timestamp_seconds"), leads())
+}
+
+// loopState is the worst of the loopStates that each loop is in.
+func loopState() string {
+	alert := func(name string) string {
+		return selectorWith("ALERTS", `alertstate="firing",alertname="BackgroundLoop`+name+`"`)
+	}
+	conditions := []string{
+		alert("Failing"), alert("Stalled"), alert("Overdue"),
+		dueIn() + " < -120 unless " + runningPasses() + " > 0", passesInRange("error|panic") + " > 0", isRunning(),
+	}
+	for i, s := range loopStates() {
+		conditions[i] = fmt.Sprintf("%v * group by (loop) (%s)", s.from, conditions[i])
+	}
+	return strings.Join(conditions, "\nor ")
+}
+
+// loopSetting is the interval or the timeout of each loop that has one.
+func loopSetting(name string) string {
+	return fmt.Sprintf("max by (loop) (%s)", selector("plexsphere_background_loop_"+name+"_seconds"))
+}
+
+// missedInRange is the number of due times of each job that had no run of their own.
+func missedInRange() string {
+	return fmt.Sprintf("round(sum by (loop) (max by (deployment, instance, loop) (increase(%s[$__range]))))",
+		selector("plexsphere_background_loop_missed_total"))
 }
 
 func isRunning() string {
