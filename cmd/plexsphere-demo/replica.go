@@ -27,7 +27,7 @@ func (o *replicaOptions) declare(flags *pflag.FlagSet) {
 	flags.DurationVar(&o.MinBackoff, "worker-backoff", time.Second,
 		"Wait before a worker's first restart. It doubles with each further restart.")
 	flags.BoolVar(&o.StepDownExhausted, "step-down-when-exhausted", false,
-		"Give up leadership until the process ends if a worker has used up its restarts.")
+		"If a worker has used up its restarts, give up leadership for two check intervals, and retry it each minute.")
 	flags.DurationVar(&o.Cooldown, "cooldown", 10*time.Minute,
 		"How long the replica does not try to lead after it has received SIGTERM.")
 	flags.DurationVar(&o.BootTimeout, "boot-timeout", 2*time.Minute,

@@ -54,7 +54,7 @@ func mayImport() map[string][]string {
 		"cmd/plexsphere-demo/replica": {"internal/demo/replica", "leader", "worker"},
 		"cmd/plexsphere-demo/work":    {"internal/demo/workload", "lockkey", "lockwatch"},
 
-		"internal/demo/replica": {"leader", "worker", "loop", "internal/demo/workload"},
+		"internal/demo/replica": {"leader", "worker", "loop", "schedule", "internal/demo/workload"},
 		"internal/demo/stack": {
 			"alerts", "deploy/prometheus", "internal/child", "internal/demo/replica", "internal/demo/workload",
 			"internal/grafanaapi", "internal/testing/freeport", "internal/testing/pgserver",

@@ -58,7 +58,7 @@ func TestLoopThatFailsIsVisibleAndOthersContinue(t *testing.T) {
 }
 
 // W4, L37: An exhausted loop is named by the probe workers and by metrics. Other loops continue. With the option
-// StepDownExhausted, the replica hands over leadership.
+// StepDownExhausted, the replica hands over leadership, but leads again if no other one does.
 func TestExhaustedLoopIsNamedAndStepsDown(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -97,6 +97,8 @@ func TestExhaustedLoopIsNamedAndStepsDown(t *testing.T) {
 	if first.value(t, "plexsphere_worker_up", "approvals-expire") != 1 {
 		t.Error("another worker went down with it")
 	}
+	second.stop()
+	first.awaitLeader(t)
 }
 
 // T11: Every replica samples the capacity, but only the leader records that it crossed a threshold. A new leader knows

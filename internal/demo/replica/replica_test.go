@@ -180,14 +180,15 @@ func exec(t *testing.T, conn *pgx.Conn, sql string, args ...any) {
 	}
 }
 
-// workers returns the names of all workers: the election, the loops of the leader, and the loops of every replica.
+// workers returns the names of all workers: the election, the loops of the leader and of every replica, and the job.
 func workers() []string {
 	return strings.Fields(`background-leader
 		invitations-expire approvals-expire actions-timeout access-session-sweep auth-state-sweep rate-budget-sweep
 		sse-nonce-sweep credentials-sweeper cloud-credentials-sweeper management-fleet-reconcile
 		provisioning-broker-reconcile artifacts-refresh blueprint-catalogs-tracking peers-endpoint-sweeper
 		reachability-evaluator audit-archiver authz-outbox-consumer
-		capacity-collector observability-routing-consume sse-relay sse-signing-key-rotation-watcher peers-relay-assigner`)
+		capacity-collector observability-routing-consume sse-relay sse-signing-key-rotation-watcher peers-relay-assigner
+		sse-signing-key-rotation`)
 }
 
 // The replica has the workers and probes of the plexsphere documentation, and all of them work.
@@ -352,7 +353,8 @@ func TestRelayAssignerSetsTheReadinessFlag(t *testing.T) {
 func TestKeyWatcherRunsOnEveryReplica(t *testing.T) {
 	t.Parallel()
 	db, admin := prepare(t)
-	replicas := []*running{start(t, db.DSN), start(t, db.DSN)}
+	noRotation := func(o *replica.Options) { o.Faults = map[string]string{"sse-signing-key-rotation": "error"} }
+	replicas := []*running{start(t, db.DSN, noRotation), start(t, db.DSN, noRotation)}
 	for _, version := range []string{"1", "2"} {
 		for _, r := range replicas {
 			r.await(t, "its key is of version "+version, func() bool {

@@ -43,7 +43,7 @@ type Options struct {
 
 	Restarts          int               // restart budget of each worker
 	MinBackoff        time.Duration     // wait before the first restart
-	StepDownExhausted bool              // step down if a worker is exhausted
+	StepDownExhausted bool              // if a worker is exhausted, step down briefly and retry it
 	Cooldown          time.Duration     // of the step-down when the replica stops
 	BootTimeout       time.Duration     // time limit for creating the tables, and for each boot pass
 	Faults            map[string]string // maps a loop to one of Faults
@@ -80,9 +80,10 @@ func Run(ctx context.Context, opts Options, logger *slog.Logger) error {
 	)
 	cfg := worker.Config{Restarts: opts.Restarts, MinBackoff: opts.MinBackoff, Logger: logger, Registerer: rt.registry}
 	if opts.StepDownExhausted {
-		const forever = 100 * 365 * 24 * time.Hour // a worker stays exhausted, so the replica must not lead again
+		// Another replica gets its chance. If the worker fails on all of them, one must still lead.
+		cfg.RetryExhausted = time.Minute
 		cfg.OnExhausted = func(ctx context.Context, name string, _ error) {
-			rt.stepDown(ctx, "worker "+name+" is exhausted", forever)
+			rt.stepDown(ctx, "worker "+name+" is exhausted", 2*opts.CheckInterval)
 		}
 	}
 	var err error
@@ -111,7 +112,7 @@ func Run(ctx context.Context, opts Options, logger *slog.Logger) error {
 
 // build creates the elector and then the loops, which need it.
 func (rt *Runtime) build(ctx context.Context) error {
-	for _, surface := range []func(ctx context.Context) error{rt.buildLeader, rt.buildLoops} {
+	for _, surface := range []func(ctx context.Context) error{rt.buildLeader, rt.buildLoops, rt.buildJob} {
 		if err := surface(ctx); err != nil {
 			return err
 		}
