@@ -36,7 +36,6 @@ nav:
       - troubleshooting.md
       - alerts.md
       - dashboards.md
-      - history.md
       - exporter.md
   - Look it up:
       - configuration.md
