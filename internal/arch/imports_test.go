@@ -64,6 +64,7 @@ func mayImport() map[string][]string {
 		"examples/database-sql":            {"leader"},
 		"examples/guarded":                 {"leader"},
 		"examples/kubernetes":              {"leader"},
+		"examples/pooler":                  {"leader"},
 		"examples/schedule":                {"leader", "schedule", "worker"},
 		"examples/loops":                   {"leader", "loop", "worker"},
 		"deploy/prometheus":                nil,

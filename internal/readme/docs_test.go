@@ -44,7 +44,7 @@ func replace(t *testing.T, text, old, replacement string) string {
 }
 
 // requireShown fails unless the source files contain each block of Go that the document shows. Their paths are relative
-// to this folder. Other tests run whole programs.
+// to this folder.
 func requireShown(t *testing.T, document string, sources ...string) {
 	t.Helper()
 	var code strings.Builder
@@ -56,7 +56,7 @@ func requireShown(t *testing.T, document string, sources ...string) {
 		code.Write(content)
 	}
 	for _, b := range blocks(t, document, "go") {
-		if !strings.HasPrefix(b, "package main") && !strings.Contains(code.String(), b) {
+		if !strings.Contains(code.String(), b) {
 			t.Errorf("%s shows what is not in %s:\n%s", document, sources, b)
 		}
 	}
@@ -128,13 +128,8 @@ func TestProgramOfLoopsSendsReminders(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
 	conn := db.Connect(t)
-	for _, sql := range []string{
-		block(t, "docs/loops.md", "sql", "CREATE TABLE"),
-		`INSERT INTO reminders (email, due_at) VALUES ('you@example.com', now())`,
-	} {
-		if _, err := conn.Exec(t.Context(), sql); err != nil {
-			t.Fatal(err)
-		}
+	if _, err := conn.Exec(t.Context(), block(t, "examples/README.md", "sql", "reminders")); err != nil {
+		t.Fatal(err)
 	}
 	address, err := freeport.Address()
 	if err != nil {
@@ -172,7 +167,7 @@ func TestRolesNeedNoMoreThanDocumented(t *testing.T) {
 	for _, sql := range []string{
 		"CREATE DATABASE plexsphere",
 		"CREATE ROLE plexsphere LOGIN", "CREATE ROLE leader_exporter LOGIN", "CREATE ROLE stranger LOGIN",
-		blocks(t, "SECURITY.md", "sql")[0],
+		block(t, "SECURITY.md", "sql", "REVOKE CONNECT"),
 	} {
 		if err := server.Exec(t.Context(), "postgres", sql); err != nil {
 			t.Fatal(err)

@@ -36,10 +36,8 @@ func TestDocumentationShowsTheExamples(t *testing.T) {
 	requireShown(t, "docs/leader.md", "../../examples/guarded/main.go", "../../examples/database-sql/main.go",
 		"../../dev/gorm/gorm_test.go")
 	requireShown(t, "docs/maintenance.md", "../../examples/kubernetes/main.go")
-	requireShown(t, "docs/loops.md", "loop_test.go", "../../examples/kubernetes/main.go")
-	if program := block(t, "docs/loops.md", "go", "package main"); !strings.HasSuffix(example(t, "loops"), program) {
-		t.Error("docs/loops.md does not show examples/loops/main.go")
-	}
+	requireShown(t, "docs/loops.md", "loop_test.go", "../../examples/kubernetes/main.go", "../../examples/loops/main.go")
+	requireShown(t, "docs/high-availability.md", "../../examples/pooler/main.go")
 }
 
 // Both programs pay the interest of a day once.
@@ -49,7 +47,8 @@ func TestExamplesPayInterestOnce(t *testing.T) {
 			t.Parallel()
 			db := pgtest.Database(t)
 			conn := db.Connect(t)
-			if _, err := conn.PgConn().Exec(t.Context(), blocks(t, "examples/README.md", "sql")[0]).ReadAll(); err != nil {
+			table := block(t, "examples/README.md", "sql", "accounts")
+			if _, err := conn.PgConn().Exec(t.Context(), table).ReadAll(); err != nil {
 				t.Fatal(err)
 			}
 			program := startProgram(t, replace(t, example(t, name), "time.Second", "50*time.Millisecond"), db)

@@ -34,7 +34,7 @@ func TestProgramOfHighAvailabilityWritesThroughPooler(t *testing.T) {
 	}
 	t.Cleanup(direct.Close)
 
-	program := replace(t, block(t, page, "go", "package main"), "time.Second", "100*time.Millisecond")
+	program := replace(t, example(t, "pooler"), "time.Second", "100*time.Millisecond")
 	path := filepath.Join(t.TempDir(), "main.go")
 	if err := os.WriteFile(path, []byte(program), 0o644); err != nil {
 		t.Fatal(err)
