@@ -33,8 +33,7 @@ func startProgram(t *testing.T, program string, db *pgtest.DB, env ...string) *t
 }
 
 func TestDocumentationShowsTheExamples(t *testing.T) {
-	requireShown(t, "docs/leader.md", "../../examples/guarded/main.go", "../../examples/database-sql/main.go",
-		"../../dev/gorm/gorm_test.go")
+	requireShown(t, "docs/leader.md", "../../examples/guarded/main.go", "../../dev/gorm/gorm_test.go")
 	requireShown(t, "docs/maintenance.md", "../../examples/kubernetes/main.go")
 	requireShown(t, "docs/loops.md", "loop_test.go", "../../examples/kubernetes/main.go", "../../examples/loops/main.go")
 	requireShown(t, "docs/high-availability.md", "../../examples/pooler/main.go")
