@@ -69,7 +69,7 @@ release: ## Build all files of the release VERSION, such as v0.1.0, into dist/
 
 .PHONY: release-upload
 release-upload: ## Publish the files that "make release" built on GitHub, with its command line gh
-	@awk -v number='[$(VERSION:v%=%)]' '/^(## )?\[/ { on = $$2 == number; next } on' CHANGELOG.md | \
+	@awk -v number='[$(VERSION:v%=%)]' '/^(## |\[)/ { on = $$2 == number; next } on' CHANGELOG.md | \
 		(cd $(DIST) && gh release create $(VERSION) --verify-tag --title $(VERSION) --notes-file - \
 		$(if $(findstring -,$(VERSION)),--prerelease) SHA256SUMS $$(cut -d ' ' -f 3 SHA256SUMS))
 
