@@ -9,7 +9,7 @@ import (
 	"github.com/plexsphere/leader-exporter/alerts"
 )
 
-// O16: With either rule for planned downtime in docs/alerts.md, no alert fires while the deployment is scaled to zero.
+// With either rule for planned downtime in docs/alerts.md, no alert fires while the deployment is scaled to zero.
 // The times of promtool's tests begin at midnight UTC.
 func TestDocumentedRulesForPlannedDowntimeWork(t *testing.T) {
 	t.Parallel()

@@ -168,7 +168,7 @@ func crashLoops(up, down time.Duration) *scenario {
 }
 
 // A healthy rolling restart fires no alert, even if each new leader is the next replica to be replaced.
-// O13: Neither does it if the metrics arrive without staleness markers.
+// Neither does it if the metrics arrive without staleness markers.
 func TestLongRollingRestartsFireNoAlert(t *testing.T) {
 	t.Parallel()
 	var all []*scenario

@@ -95,7 +95,7 @@ func TestOneOfManyStandbysTakesOver(t *testing.T) {
 	})
 }
 
-// R5, R16, L10, O4: While the server is down, each check logs one warning and counts one failed attempt. The replica
+// R5, R16, L10: While the server is down, each check logs one warning and counts one failed attempt. The replica
 // leads soon after the server starts.
 func TestRunContinuesWhileServerIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {

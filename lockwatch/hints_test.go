@@ -10,7 +10,7 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// O11: A watcher of the wrong database says where the lock is held.
+// A watcher of the wrong database says where the lock is held.
 func TestFreeLockIsHeldInAnotherDatabase(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	admin := connectAs(t, server.DSN("postgres"), "")
@@ -38,7 +38,7 @@ func TestFreeLockIsHeldInAnotherDatabase(t *testing.T) {
 	})
 }
 
-// O2: Only a session that package leader uses has the lock of a term. Any role can see that.
+// Only a session that package leader uses has the lock of a term. Any role can see that.
 func TestHolderHasTheLockOfATerm(t *testing.T) {
 	db := pgtest.Database(t)
 	holder := db.Connect(t)

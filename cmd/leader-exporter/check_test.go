@@ -47,7 +47,7 @@ func TestCheckOfAStandbyIsUnknown(t *testing.T) {
 	}
 }
 
-// O2: A lock that is not that of an election has no terms. If its holder sends no statements, it does not lead.
+// A lock that is not that of an election has no terms. If its holder sends no statements, it does not lead.
 func TestCheckDoubtsASilentHolder(t *testing.T) {
 	db := pgtest.Database(t)
 	holder := db.Connect(t)
@@ -66,7 +66,7 @@ func TestCheckDoubtsASilentHolder(t *testing.T) {
 	})
 }
 
-// O9: Without pg_read_all_stats, check shows the name and the user, as the metrics do. A replica still counts as one.
+// Without pg_read_all_stats, check shows the name and the user, as the metrics do. A replica still counts as one.
 func TestCheckNeedsNoRightsToNameTheLeader(t *testing.T) {
 	db := pgtest.Database(t)
 	role := db.Name + "_plain"
@@ -82,11 +82,11 @@ func TestCheckNeedsNoRightsToNameTheLeader(t *testing.T) {
 	if code != exitOK || !held.MatchString(table) {
 		t.Errorf("exit code %d\n%s%s", code, table, problem)
 	}
-	// O8: The exporter has not seen the term start.
+	// The exporter has not seen the term start.
 	startExporter(t).awaitBody(t, "/", "<strong>api-1 leads</strong>, for at least ")
 }
 
-// O5: A replica with an unexpected name leads. check and the status page do not say that all is well.
+// A replica with an unexpected name leads. check and the status page do not say that all is well.
 func TestUnexpectedReplicaIsNoPlainLeader(t *testing.T) {
 	db := pgtest.Database(t)
 	elector, _ := startReplica(t, db, "", "api-1")

@@ -114,7 +114,7 @@ func TestTermsReadsFromAProtectedExporter(t *testing.T) {
 	}
 }
 
-// O15: Kubernetes can probe an exporter that requires a password and a client certificate. It has neither.
+// Kubernetes can probe an exporter that requires a password and a client certificate. It has neither.
 func TestProbeAddressNeedsNoCredentials(t *testing.T) {
 	cert, key, err := selfsigned.Certificate()
 	if err != nil {
@@ -140,7 +140,7 @@ func TestProbeAddressNeedsNoCredentials(t *testing.T) {
 	}
 }
 
-// X12: failed TLS handshakes are logged in the exporter's format, and only at level debug.
+// Failed TLS handshakes are logged in the exporter's format, and only at level debug.
 func TestFailedHandshakesDoNotFillTheLog(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
 	config, _ := newTLS(t, "")

@@ -78,7 +78,7 @@ func requireSelected(tb testing.TB, selector, of map[string]string) {
 	}
 }
 
-// O14: Prometheus ignores a PrometheusRule without the labels that it selects, so you can choose them.
+// Prometheus ignores a PrometheusRule without the labels that it selects, so you can choose them.
 func TestPrometheusRuleHasTheGeneratedRules(t *testing.T) {
 	t.Parallel()
 	objects := decode(t, render(t, "--values="+deploy+"/helm/examples/prometheus-operator.yaml"))

@@ -27,7 +27,7 @@ import (
 
 const patience = 30 * time.Second
 
-// O15: the exporter starts as the Deployment says, and reads the locks of a real database. The probes succeed,
+// The exporter starts as the Deployment says, and reads the locks of a real database. The probes succeed,
 // also with TLS and a password.
 func TestExporterStartsAsTheChartSays(t *testing.T) {
 	t.Parallel()

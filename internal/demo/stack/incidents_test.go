@@ -20,7 +20,7 @@ func incidents() []scenario {
 	return []scenario{rotatedPassword(), pooledReplicas(), sharedLock(), refusedExporter(), frozenLeader()}
 }
 
-// O4: The replicas have an old password. The leader continues until it stops, and then nobody can lead.
+// The replicas have an old password. The leader continues until it stops, and then nobody can lead.
 func rotatedPassword() scenario {
 	return scenario{
 		name: "rotated", weight: 3,
@@ -52,7 +52,7 @@ func rotatedPassword() scenario {
 	}
 }
 
-// O1: Somebody moved the replicas behind PgBouncer in transaction mode, and tried the lock there.
+// Somebody moved the replicas behind PgBouncer in transaction mode, and tried the lock there.
 func pooledReplicas() scenario {
 	var direct string
 	return scenario{
@@ -102,7 +102,7 @@ func strand(t *testing.T, dsn string) {
 	}
 }
 
-// O5: A replica of another service was connected to the same database, and takes the lock during a deployment.
+// A replica of another service was connected to the same database, and takes the lock during a deployment.
 func sharedLock() scenario {
 	neighbour := replicaProcess{name: "billing"}
 	return scenario{
@@ -131,7 +131,7 @@ func sharedLock() scenario {
 	}
 }
 
-// O3: The exporter's role loses pg_read_all_stats, which only hides details, and then its right to log in.
+// The exporter's role loses pg_read_all_stats, which only hides details, and then its right to log in.
 func refusedExporter() scenario {
 	return scenario{
 		name: "refused",
@@ -162,7 +162,7 @@ func refusedExporter() scenario {
 // watcher is the exporter's role in scenarios that change its rights.
 func (d *testDeployment) watcher() string { return "watcher_of_" + d.name }
 
-// O12: The leader's process stops for a while. Another replica takes over in time, so nothing pages. The person on
+// The leader's process stops for a while. Another replica takes over in time, so nothing pages. The person on
 // call then tries every command of every runbook.
 func frozenLeader() scenario {
 	return scenario{

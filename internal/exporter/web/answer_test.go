@@ -24,7 +24,7 @@ func (r *rig) answers(t *testing.T) (answers []string) {
 	return answers
 }
 
-// O2, O8: The answer is green only if a replica leads. It says for how long, and who led before.
+// The answer is green only if a replica leads. It says for how long, and who led before.
 func TestPageAnswersWhoLeads(t *testing.T) {
 	start := time.Now().Add(-74 * time.Hour)
 	leads := heldBy(7, "shop-api/api-7d9f", start, true)
@@ -120,7 +120,7 @@ func TestHoldersAreDoubted(t *testing.T) {
 	}
 }
 
-// O11: The page says where the lock is held.
+// The page says where the lock is held.
 func TestPageNamesTheDatabaseWhereTheLockIsHeld(t *testing.T) {
 	r := newRig(t, "one")
 	s := free()

@@ -64,7 +64,7 @@ func TestLocksOmitUnknownValues(t *testing.T) {
 	}
 }
 
-// Details that the role can see are present, even if they are empty. O9: Without pg_read_all_stats, these are the name
+// Details that the role can see are present, even if they are empty. Without pg_read_all_stats, these are the name
 // and the user.
 func TestHoldersOmitInvisibleDetails(t *testing.T) {
 	r := newRig(t, "one")

@@ -63,7 +63,7 @@ func TestEveryCommandWorksWhenPasted(t *testing.T) {
 	requireValid(t, queries)
 }
 
-// runSQL runs one statement. O1: it must leave no advisory lock on the session, which can be that of a pooler.
+// runSQL runs one statement. It must leave no advisory lock on the session, which can be that of a pooler.
 func runSQL(t *testing.T, conn *pgx.Conn, statement string) error {
 	t.Helper()
 	_, err := conn.Exec(t.Context(), statement)
