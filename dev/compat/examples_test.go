@@ -27,11 +27,13 @@ func checkExamples(t *testing.T, release string) {
 		must(t, err)
 		write(t, program+".go", regexp.MustCompile(`"\w*:9090"`).ReplaceAllString(source, `"127.0.0.1:0"`))
 		run(t, user, "go", "build", "-ldflags=-s", "-o", program, program+".go")
-		t.Setenv("DATABASE_URL", db.DSN)
+		for _, name := range []string{"DATABASE_URL", "DIRECT_URL", "POOLER_URL"} {
+			t.Setenv(name, db.DSN)
+		}
 		log, stop := start(t, program)
 		works := `SELECT count(*) > 0 FROM pg_locks JOIN pg_stat_activity USING (pid)
 			WHERE locktype = 'advisory' AND datname = current_database()`
-		if strings.Contains(source, "UPDATE accounts") {
+		if strings.Contains(source, "balance * 1.01") {
 			works = "SELECT balance = 101 FROM accounts"
 		}
 		pgtest.Eventually(t, patience, path+" works", func() (done bool, state string) {
