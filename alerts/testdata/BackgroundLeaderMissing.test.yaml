@@ -60,7 +60,7 @@ tests:
               summary: No replica leads the background work of deployment prod.
               description: 'For at least 1m5s, no replica of deployment prod has led. Replicas that Prometheus scrapes: 3. The lock is held by api/b, user u. b has the lock, but waits for a transaction of an earlier leader.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
-  - name: 'O3: the database server is down'
+  - name: 'the database server is down'
     interval: 5s
     input_series:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '0x80'}
@@ -266,7 +266,7 @@ tests:
         eval_time: 130s
         exp_samples:
           - {labels: '{deployment="prod"}', value: 1}
-  - name: 'O16: the deployment is down on purpose, and then needs time to start'
+  - name: 'the deployment is down on purpose, and then needs time to start'
     interval: 5s
     input_series:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x5 stale _x60 1x40'}
@@ -275,7 +275,7 @@ tests:
       - {eval_time: 200s, alertname: BackgroundLeaderMissing, exp_alerts: []}
       - {eval_time: 310s, alertname: BackgroundLeaderMissing, exp_alerts: []}
       - {eval_time: 5m, alertname: BackgroundLeaderMissing, exp_alerts: []}
-  - name: 'O16: the planned downtime is recorded every four minutes'
+  - name: 'the planned downtime is recorded every four minutes'
     interval: 5s
     input_series:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x5 stale'}
@@ -284,7 +284,7 @@ tests:
       - expr: count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[10m])
         eval_time: 10m
         exp_samples: []
-  - name: 'O16: another deployment is down on purpose'
+  - name: 'another deployment is down on purpose'
     interval: 5s
     input_series:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '0x80'}
@@ -294,7 +294,7 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{deployment="prod"}', value: 1}
-  - name: 'O16: the planned downtime has ended, but the deployment does not start'
+  - name: 'the planned downtime has ended, but the deployment does not start'
     interval: 5s
     input_series:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x5 stale'}

@@ -1,7 +1,7 @@
 rule_files: [../../deploy/prometheus/background-leader.rules.yaml]
 evaluation_interval: 15s
 tests:
-  - name: 'O4: two of three standby replicas have a wrong password'
+  - name: 'two of three standby replicas have a wrong password'
     interval: 15s
     input_series:
       - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x80'}
