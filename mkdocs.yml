@@ -46,6 +46,4 @@ nav:
       - glossary.md
   - Maintain it:
       - maintainers/README.md
-      - maintainers/elector.md
-      - maintainers/loops.md
       - Decisions: adr/README.md

@@ -23,7 +23,7 @@ type boundsTest struct {
 }
 
 // R8, R9, R10, R20, R21, R23, R24, L1, L11, L41: Processes on a real server keep the bounds in docs/leader.md. After
-// each fault, the job succeeds again. docs/maintainers/elector.md shows the figures that this test prints.
+// each fault, the job succeeds again. docs/maintainers/README.md shows the figures that this test prints.
 func TestFaultBounds(t *testing.T) {
 	for row, r := range []boundsTest{
 		{name: "clean stop", fault: electioncheck.CleanStop, duration: measuredInterval},

@@ -12,16 +12,22 @@ import (
 const root = "../.."
 
 // idsOf returns the ids of the rules and cases in the documents. Each one begins a list item: "- **R1 Cadence.** …" or
-// "- **L1** …".
+// "- **L1** …". A document "file#Heading" is one section of the file.
 func idsOf(t *testing.T, documents ...string) map[string]bool {
 	t.Helper()
 	ids := make(map[string]bool)
 	for _, document := range documents {
-		text, err := os.ReadFile(filepath.Join(root, document))
+		file, heading, isSection := strings.Cut(document, "#")
+		content, err := os.ReadFile(filepath.Join(root, file))
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, match := range regexp.MustCompile(`(?m)^- \*\*([A-Z]\d+)[ *]`).FindAllStringSubmatch(string(text), -1) {
+		text := string(content)
+		if isSection {
+			_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
+			text, _, _ = strings.Cut(text, "\n## ")
+		}
+		for _, match := range regexp.MustCompile(`(?m)^- \*\*([A-Z]\d+)[ *]`).FindAllStringSubmatch(text, -1) {
 			if ids[match[1]] {
 				t.Errorf("%s states %s twice", document, match[1])
 			}
@@ -69,10 +75,15 @@ func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
 		folders   []string
 		some      []string // ids that they state
 	}{
-		{[]string{"docs/leader.md", "docs/maintainers/elector.md"}, "RL", []string{"leader"}, []string{"R1", "L1"}},
+		{
+			[]string{"docs/leader.md", "docs/maintainers/README.md#Cases of the elector"},
+			"RL",
+			[]string{"leader"},
+			[]string{"R1", "L1"},
+		},
 		{[]string{"docs/schedule.md"}, "S", []string{"schedule"}, []string{"S1"}},
 		{
-			[]string{"docs/loops.md", "docs/maintainers/loops.md"},
+			[]string{"docs/loops.md", "docs/maintainers/README.md#Cases of loops"},
 			"WTL",
 			[]string{"worker", "loop", "cmd/plexsphere-demo", "internal/demo"},
 			[]string{"W1", "T1", "L17"},
