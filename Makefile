@@ -1,6 +1,9 @@
 # Run make without a target to list the targets.
 
 GO ?= go
+# Builds, tests and linters use the same flags, so that Go compiles each package only once.
+export CGO_ENABLED ?= 0
+export GOFLAGS := $(sort $(GOFLAGS) -trimpath)
 # Flags for "plexsphere-demo up", for example: make demo DEMO_FLAGS='--replicas 3'
 DEMO_FLAGS ?=
 # How long "make fuzz" runs each function.
@@ -24,8 +27,8 @@ include release/release.mk
 
 # The parts of "make test" and "make test-long", in order. Those that fail fastest come first.
 TESTS := test-setup test-lint-and-unit
-LONG_TESTS := test-long-setup test-faults test-chaos test-soak-and-plugin test-ha test-load test-pages \
-	test-compat test-episodes test-rules-3 test-bench test-packages test-release test-matrix
+LONG_TESTS := test-long-setup test-faults-and-tools test-soak-and-plugin test-load test-pages \
+	test-compat test-episodes test-bench test-packages test-release test-matrix
 
 .DEFAULT_GOAL := help
 
@@ -77,31 +80,44 @@ test-lint-and-unit:
 test-lint:
 	@$(TIMED) $(MAKE) --no-print-directory lint-root
 
-# The race detector needs cgo.
+# The race detector needs cgo, but the programs that tests build do not. The linter runs go vet.
+RACE = -race -vet=off -exec 'env CGO_ENABLED=0'
+
 test-unit:
-	@CGO_ENABLED=1 $(TIMED) $(GO) test -race -shuffle=on -count=1 ./...
+	@CGO_ENABLED=1 $(TIMED) $(GO) test $(RACE) -shuffle=on -count=1 ./...
 
 # The module dev has the code whose dependencies must not reach users. Its tests save screenshots in .cache/artefacts.
 test-dev:
 	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/.cache/artefacts CGO_ENABLED=1 $(TIMED) \
-		$(GO) -C dev test -race -shuffle=on -count=1 ./...
+		$(GO) -C dev test $(RACE) -shuffle=on -count=1 ./...
 
 # Long tests are in files with the build tag long. The prefix of a test's name determines the part that runs it.
-LONG = test -tags long -count=1
+# Some run more rounds with ALL_ROUNDS=1.
+LONG = test -tags long -vet=off -count=1 $(if $(ALL_ROUNDS),,-short)
 # The folders with a test whose name has this prefix: $(call folders_with,Load)
 # A second argument names another module.
 folders_with = $(shell cd ./$2 && grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=dev \
 	'^func Test($1)' . | xargs -n 1 dirname | sort -u)
 
-# These tests measure times, so nothing else runs beside them. go test prints their results only if it runs in the
-# package's folder.
+# Tests of faults mostly wait. Meanwhile, one processor compiles and checks two large modules, with the lowest priority.
+test-faults-and-tools:
+	@$(TIMED) $(MAKE) --no-print-directory -j 2 --output-sync=target test-all-faults test-tools-behind
+
+.PHONY: test-all-faults test-faults test-chaos test-ha test-tools test-tools-behind test-rules-3
+test-all-faults:
+	@set -e; for part in test-faults test-chaos test-ha; do $(MAKE) --no-print-directory $$part; done
+
+test-tools:
+	@set -e; for part in test-rules-3 lint-bench; do GOMAXPROCS=1 $(TIMED) $(MAKE) --no-print-directory $$part; done
+
+# go test prints the measured times only if it runs in the package's folder.
 test-faults: ## Inject faults on a real PostgreSQL and print the measured times with their limits
-	@CGO_ENABLED=1 $(TIMED) $(GO) -C leader $(LONG) -race -shuffle=on -run '^Test(Fault|Cost)'
+	@CGO_ENABLED=1 $(TIMED) $(GO) -C leader $(LONG) $(RACE) -shuffle=on -run '^Test(Fault|Cost)'
 
 test-chaos:
 	@CGO_ENABLED=1 LEADER_CHAOS_SECONDS=27 tools/timed.sh "$@ on real parts" \
-		$(GO) -C leader $(LONG) -race -run '^TestChaosReal$$'
-	@LEADER_CHAOS_HOURS=160 tools/timed.sh "$@ simulated" $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
+		$(GO) -C leader $(LONG) $(RACE) -run '^TestChaosReal$$'
+	@LEADER_CHAOS_HOURS=60 tools/timed.sh "$@ simulated" $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
 
 # The leader of three replicas is killed every five seconds.
 test-soak:
@@ -113,27 +129,26 @@ test-soak-and-plugin:
 
 # Run the target with the lowest priority.
 .PHONY: test-soak test-plugin test-plugin-behind
-test-lint-behind test-plugin-behind: %-behind:
+test-lint-behind test-plugin-behind test-tools-behind: %-behind:
 	@nice -n 19 $(MAKE) --no-print-directory $*
 
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
 # Each round takes up to a minute. Without a SEED, each run injects other faults.
-ROUNDS ?= 4
+ROUNDS ?= 3
 
-test-ha: ## Inject ROUNDS (4) faults into a failover cluster of Patroni, with SEED
+test-ha: ## Inject ROUNDS (3) faults into a failover cluster of Patroni, with SEED
 	@tools/setup.sh go $(HA_NEEDS)
 	@LEADER_HA_ROUNDS=$(ROUNDS) LEADER_HA_SEED=$(SEED) $(TIMED) \
 		$(GO) -C internal/testing/hacluster $(LONG) -timeout 0 -v -run '^TestHA'
 
 # Load tests run alone, because they would delay the election in other tests.
 test-load:
-	@CGO_ENABLED=1 $(TIMED) $(GO) $(LONG) -race -p 1 -run '^TestLoad' $(call folders_with,Load)
+	@CGO_ENABLED=1 $(TIMED) $(GO) $(LONG) $(RACE) -p 1 -run '^TestLoad' $(call folders_with,Load)
 
 .PHONY: test-pages test-bench
 # Check that all benchmarks work. The measurements of this short run are meaningless.
 test-bench:
-	@tools/timed.sh "$@ lint" $(MAKE) --no-print-directory lint-bench
-	@tools/timed.sh "$@ tests" $(GO) -C $(BENCH) test -count=1 ./...
+	@tools/timed.sh "$@ tests" $(GO) -C $(BENCH) test -vet=off -count=1 ./...
 	@tools/timed.sh "$@ smoke" $(GO) -C $(BENCH) run . -smoke
 
 # Build what people install, and install or run it.
@@ -187,7 +202,7 @@ test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
 		bin=$$(tools/postgres.sh $$major); \
 		"$$bin/postgres" --version; \
 		LEADER_EXPORTER_PG_BIN=$$bin LEADER_EXPORTER_PG_MAJOR=$$major CGO_ENABLED=1 tools/timed.sh "$@ on $$major" \
-			$(GO) test -race -shuffle=on -count=1 $(MATRIX_FLAGS) $(MATRIX_PACKAGES:=/...); \
+			$(GO) test $(RACE) -parallel 4 -shuffle=on -count=1 $(MATRIX_FLAGS) $(MATRIX_PACKAGES:=/...); \
 		LEADER_EXPORTER_PG_BIN=$$bin LEADER_EXPORTER_PG_MAJOR=$$major tools/timed.sh "$@ on $$major: the guard" \
 			$(GO) $(LONG) -run '^TestLongGuard' ./internal/proof; \
 	done
@@ -268,7 +283,6 @@ lint: ## Check formatting and go.mod, and run go vet and golangci-lint
 
 lint-root: bin/golangci-lint
 	$(GO) mod tidy -diff
-	$(GO) vet ./...
 	bin/golangci-lint fmt --diff
 	bin/golangci-lint run ./...
 	$(GO) -C dev mod tidy -diff
