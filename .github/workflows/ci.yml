@@ -17,10 +17,11 @@ jobs:
         target: [test, test-long]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    # As root on Debian, make installs the other programs that the tests need. Some tests create namespaces.
+    # As root on Debian, make installs the other programs that the tests need. Some tests create namespaces, and
+    # some leave orphans, which the container collects only with --init.
     container:
       image: golang:1.26-bookworm
-      options: --privileged
+      options: --privileged --init
     env:
       # The checkout belongs to another user than the one in the container.
       GIT_CONFIG_COUNT: 1
@@ -31,7 +32,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
-      # Debian has no package of micromamba, which installs other versions of PostgreSQL.
+      # Debian has no package of micromamba, which installs Kubernetes and other versions of PostgreSQL.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -158,7 +158,7 @@ func (n *Node) stop() error {
 	}
 	_ = syscall.Kill(pid, syscall.SIGQUIT)
 	_ = pgserver.SignalAll(pid, syscall.SIGCONT)
-	for begin := time.Now(); syscall.Kill(pid, 0) == nil; time.Sleep(probeEvery) {
+	for begin := time.Now(); pgserver.IsRunning(pid); time.Sleep(probeEvery) {
 		if time.Since(begin) > stopTimeout {
 			return errors.Join(err, fmt.Errorf("hacluster: process %d of %s does not stop", pid, n.Name))
 		}

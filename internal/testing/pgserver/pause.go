@@ -50,6 +50,13 @@ func SignalAll(postmaster int, sig syscall.Signal) error {
 	return nil
 }
 
+// IsRunning reports whether a process exists and has not ended. In a container without an init process, an orphan stays
+// a zombie, which still accepts signals.
+func IsRunning(pid int) bool {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // without it, the signal decides
+	return !strings.Contains(string(status), "\nState:\tZ") && syscall.Kill(pid, 0) == nil
+}
+
 // readStat returns the IDs of a process and its parent from a line such as "42 (postgres: a b) S 7 ...".
 func readStat(path string) (pid, parent int, ok bool) {
 	stat, err := os.ReadFile(path)
