@@ -16,6 +16,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgexporter"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
@@ -184,7 +185,7 @@ func (b *bench) exporterCommand(bed *testbed, address string) (*exec.Cmd, error)
 		text += "  - " + label + ": {usage: LABEL, description: Label of the leader.}\n"
 	}
 	text += "  - holders: {usage: GAUGE, description: Current leader.}\n"
-	cmd := exec.Command("prometheus-postgres-exporter", "--disable-default-metrics", "--disable-settings-metrics",
+	cmd := exec.Command("prometheus-postgres-exporter", "--disable-default-metrics", pgexporter.NoSettings(),
 		"--no-collector.database",
 		"--no-collector.bgwriter", "--extend.query-path="+file, "--web.listen-address="+address)
 	cmd.Env = append(os.Environ(), "DATA_SOURCE_NAME="+dsn)

@@ -28,6 +28,7 @@ import (
 	"github.com/plexsphere/leader-exporter/alerts"
 	"github.com/plexsphere/leader-exporter/internal/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgexporter"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
@@ -232,7 +233,7 @@ func TestLongOtherExportersShowTheLeader(t *testing.T) {
 		},
 		"postgres_exporter.yml": func(t *testing.T, dsn string) string {
 			return start(t, "DATA_SOURCE_NAME="+dsn, "prometheus-postgres-exporter", "--disable-default-metrics",
-				"--disable-settings-metrics", "--extend.query-path=postgres_exporter.yml", "--web.listen-address=")
+				pgexporter.NoSettings(), "--extend.query-path=postgres_exporter.yml", "--web.listen-address=")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

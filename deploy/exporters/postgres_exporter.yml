@@ -1,4 +1,5 @@
 # For postgres_exporter (--extend.query-path=postgres_exporter.yml) and for Grafana Alloy (see config.alloy).
+# postgres_exporter has deprecated this flag, and recommends sql_exporter: see leader_lock.collector.yml.
 #
 # It watches the lock of the default election, in the database of the connection. For another election, write its name
 # into the column election, and the second number of its key, which "leader-exporter check" prints, in place of the 1 in
