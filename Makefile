@@ -53,6 +53,7 @@ build: ## Build the commands into bin/
 .PHONY: setup
 setup: ## Install the programs that tests and demo need (as root), or list them
 	@tools/setup.sh $(TEST_NEEDS) $(LONG_NEEDS)
+	@tools/kubernetes.sh >/dev/null
 
 TEST_NEEDS = go cc git postgresql pgbouncer psql prometheus promtool alertmanager amtool chromium curl
 LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS)
@@ -155,7 +156,7 @@ test-bench:
 .PHONY: test-release
 test-release:
 	@tools/timed.sh "$@ lint" $(MAKE) --no-print-directory lint-release
-	@tools/timed.sh "$@ tests" $(GO) -C release test -count=1 -timeout 40m ./...
+	@$(RELEASE_ENV) tools/timed.sh "$@ tests" $(GO) -C release test -vet=off -count=1 -timeout 40m ./...
 
 # Inject a fault into each of a dozen deployments and check that only the right alerts fire. Also run the other long
 # tests. They run alone: beside a compiler, the many replicas cannot connect to PostgreSQL within half a second.
@@ -305,7 +306,7 @@ lint-rules-3: bin/golangci-lint
 lint-release: bin/golangci-lint
 	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 -shellcheck= -pyflakes=
 	$(GO) -C release mod tidy -diff
-	cd release && ../bin/golangci-lint run ./...
+	cd release && $(RELEASE_ENV) ../bin/golangci-lint run ./...
 
 # tools/go.mod pins the versions of the tools. It is a separate module, so that their dependencies do not affect this
 # one. Building the linter takes minutes; -p 2 leaves some processors for other work.
@@ -345,7 +346,7 @@ golden: ## Update the golden files; review the diff like code
 	@set -- $(GOLDEN_PACKAGES); if [ $$# -eq 0 ]; then echo "no golden files"; else $(GO) test -count=1 "$$@" -update; fi
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -count=1 -run '^TestFramesMatchGoldenFiles$$' \
 		./pkg/plugin -update
-	$(GO) -C release test -count=1 -run '^TestPlainManifestsAreThoseOfTheChart$$' ./chart -update
+	$(RELEASE_ENV) $(GO) -C release test -count=1 -run '^TestPlainManifestsAreThoseOfTheChart$$' ./chart -update
 
 # The benchmarks take about a quarter of an hour. Run nothing else on the machine. See docs/performance.md.
 BENCH = bench

@@ -13,7 +13,7 @@ rm -rf "$files"
 mkdir -p "$files"
 
 # The manual and the completion come from the flags. This also works on a machine that cannot run the binaries in dist.
-go build -ldflags "-X github.com/prometheus/common/version.Version=$version" -o "$files/leader-exporter" \
+go build -ldflags "-s -w -X github.com/prometheus/common/version.Version=$version" -o "$files/leader-exporter" \
 	./cmd/leader-exporter
 for shell in bash zsh fish; do
 	"$files/leader-exporter" completion $shell >"$files/completion.$shell"

@@ -2,7 +2,16 @@
 
 DIST = dist
 # The platforms of packages and images.
-RELEASE_MACHINES = linux/amd64 linux/arm64
+RELEASE_MACHINES ?= linux/amd64 linux/arm64
+
+# Each platform takes minutes to compile, so the tests build only that of this machine. Before a release, run:
+# make test-packages test-release ALL_PLATFORMS=1
+ifndef ALL_PLATFORMS
+test-packages: export RELEASE_MACHINES = linux/$(shell $(GO) env GOARCH)
+endif
+
+# Tools and tests have the flags of the binaries, so that Go compiles the packages that they share only once.
+RELEASE_ENV = CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
 
 COMMIT_TIME = $(shell git log -1 --format=%ct)
 RELEASE_VERSION ?= $(shell release/version.sh '$(VERSION)' $(COMMIT_TIME))
@@ -22,7 +31,7 @@ binaries: ## Build leader-exporter for all platforms into dist/bin
 	done
 
 # Programs of the module release/ run in its folder, so they need absolute paths.
-RELEASE_RUN = SOURCE_DATE_EPOCH=$(COMMIT_TIME) $(GO) -C release run -trimpath -buildvcs=false
+RELEASE_RUN = SOURCE_DATE_EPOCH=$(COMMIT_TIME) $(RELEASE_ENV) $(GO) -C release run
 # Make splits absolute paths at spaces. "rm -rf" would then delete folders next to the checkout.
 RELEASE_DIST = $(if $(word 2,$(CURDIR)),$(error releases need a checkout in a folder without spaces),$(abspath $(DIST)))
 
@@ -42,7 +51,7 @@ IMAGE ?= ghcr.io/plexsphere/leader-exporter
 .PHONY: image image-push
 image: sbom ## Build the container image into dist/, without a container engine
 	@$(RELEASE_RUN) ./image -dist $(RELEASE_DIST) -repository $(IMAGE) -version $(RELEASE_VERSION) \
-		-revision $(RELEASE_REVISION)
+		-revision $(RELEASE_REVISION) $(notdir $(RELEASE_MACHINES))
 
 image-push: ## Push the image that "make image" built to IMAGE, a registry and a name
 	@$(RELEASE_RUN) ./image -dist $(RELEASE_DIST) -repository $(IMAGE) -push
@@ -75,12 +84,12 @@ release-upload: ## Publish the files that "make release" built on GitHub, with i
 
 # release/go.mod pins the versions of the tools that build packages.
 bin/nfpm: release/go.mod release/go.sum
-	$(GO) -C release build -o ../$@ github.com/goreleaser/nfpm/v2/cmd/nfpm
+	$(RELEASE_ENV) $(GO) -C release build -ldflags '-s -w' -o ../$@ github.com/goreleaser/nfpm/v2/cmd/nfpm
 	@touch $@
 
 .PHONY: packages
 packages: binaries bin/nfpm ## Build the deb and rpm packages into dist/
-	@SOURCE_DATE_EPOCH=$(COMMIT_TIME) release/packages.sh $(RELEASE_VERSION) $(RELEASE_MACHINES)
+	@SOURCE_DATE_EPOCH=$(COMMIT_TIME) $(RELEASE_ENV) release/packages.sh $(RELEASE_VERSION) $(RELEASE_MACHINES)
 
 PACKAGE_NEEDS = lintian rpm mmdebstrap systemd-nspawn
 
@@ -89,16 +98,8 @@ test-packages: ## Build the packages and install them on a Debian in a container
 	@tools/setup.sh go curl $(PACKAGE_NEEDS)
 	@rm -f $(DIST)/*.deb $(DIST)/*.rpm
 	@tools/timed.sh "$@ build" $(MAKE) --no-print-directory packages
-	@$(TIMED) $(GO) $(LONG) -timeout 30m -v -run '^TestPackaged' ./deploy/package
+	@$(RELEASE_ENV) $(TIMED) $(GO) $(LONG) -vet=off -timeout 30m -v -run '^TestPackaged' ./deploy/package
 
-HELM = $(GO) -C release tool helm
-CHART = $(RELEASE_DIST)/chart/leader-exporter
-
-# Helm keeps the times of the files. So give them all the time of the commit.
 .PHONY: chart
 chart: ## Package the Helm chart into dist/
-	@rm -rf $(CHART) && mkdir -p $(CHART)
-	@cp -RL deploy/helm/leader-exporter/. $(CHART)
-	@find $(CHART) -exec touch -d @$(COMMIT_TIME) {} +
-	$(HELM) package $(CHART) --version $(RELEASE_VERSION) --app-version $(RELEASE_VERSION) --destination $(RELEASE_DIST)
-	@rm -rf $(dir $(CHART))
+	SOURCE_DATE_EPOCH=$(COMMIT_TIME) release/chart.sh $(RELEASE_VERSION) $(RELEASE_DIST)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -83,6 +84,19 @@ func TestReleaseSaysWhyItRefuses(t *testing.T) {
 	refuse(version, "the tree has changes. Commit or remove them, and try again:\n M CHANGELOG.md")
 }
 
+// shareNodeModules saves the clone an "npm ci", if the checkout has installed the same packages on the same file system.
+func shareNodeModules(t *testing.T, clone string) {
+	t.Helper()
+	if out, err := run("..", "sh", "-ec", `
+		installed=grafana-plugin/node_modules/.package-lock.json
+		make --question $installed
+		cmp grafana-plugin/package-lock.json "$0/grafana-plugin/package-lock.json"
+		cp -al grafana-plugin/node_modules "$0/grafana-plugin" 2>/dev/null
+		cp --remove-destination $installed "$0/$installed"`, clone); err != nil {
+		t.Logf("the clone installs its own packages: %v\n%s", err, out)
+	}
+}
+
 func TestTwoClonesGiveTheSameRelease(t *testing.T) {
 	first := clone(t, "..", "clone")
 	addVersion(t, first)
@@ -92,9 +106,13 @@ func TestTwoClonesGiveTheSameRelease(t *testing.T) {
 
 	var sums [2]string
 	for i, folder := range []string{first, second} {
-		// Not for all platforms, because each one takes minutes to compile.
-		t.Log(must(t, folder, "make", "release", "VERSION="+version, "PLUGIN_MACHINES=linux/amd64",
-			"ARCHIVE_MACHINES=linux/amd64 linux/arm64 windows/amd64"))
+		args := []string{"release", "VERSION=" + version}
+		if os.Getenv("ALL_PLATFORMS") == "" {
+			const mine = "_MACHINES=linux/" + runtime.GOARCH
+			args = append(args, "RELEASE"+mine, "ARCHIVE"+mine, "PLUGIN"+mine)
+			shareNodeModules(t, folder)
+		}
+		t.Log(must(t, folder, "make", args...))
 		dist := filepath.Join(folder, "dist")
 		must(t, dist, "sha256sum", "--check", "SHA256SUMS")
 		content, err := os.ReadFile(filepath.Join(dist, "SHA256SUMS"))

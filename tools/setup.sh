@@ -13,7 +13,7 @@
 #   mkdocs      MkDocs with the theme Material, for the website
 #   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks
 #   npm         for the plugin
-#   micromamba  for tools/postgres.sh
+#   micromamba  for tools/postgres.sh and tools/kubernetes.sh
 #   lintian, rpm, mmdebstrap, systemd-nspawn  to test the packages
 #
 # As root on Debian, the script installs missing programs. Otherwise, it prints what to install and fails. It does not
@@ -87,7 +87,7 @@ check_go() {
 
 # check_micromamba does not install micromamba, because Debian has no package of it.
 check_micromamba() {
-	has micromamba || fail "micromamba is needed to install other versions of PostgreSQL, but it is not on PATH:" \
+	has micromamba || fail "micromamba is needed to install programs from conda-forge, but it is not on PATH:" \
 		"see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
 }
 

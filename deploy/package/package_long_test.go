@@ -4,8 +4,10 @@
 package package_test
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -28,6 +30,7 @@ func built(t *testing.T, pattern string) string {
 }
 
 func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
+	t.Parallel()
 	// What each distribution has in a place of its own.
 	moved := strings.NewReplacer("/zsh/vendor-completions/", "/zsh/site-functions/")
 	onlyInOne := regexp.MustCompile(`^/usr/share/(lintian/.*|licenses/.*|doc/.*/changelog\.Debian\.gz)$`)
@@ -41,6 +44,9 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 		return files
 	}
 	for _, machine := range [][2]string{{"amd64", "x86_64"}, {"arm64", "aarch64"}} {
+		if machine[0] != runtime.GOARCH && os.Getenv("ALL_PLATFORMS") == "" {
+			continue
+		}
 		deb, rpm := built(t, "*_"+machine[0]+".deb"), built(t, "*."+machine[1]+".rpm")
 		inDeb := list(host(t, "sh", "-c", `dpkg-deb --fsys-tarfile "$0" | tar -t | sort`, deb))
 		inRPM := list(host(t, "sh", "-c", `rpm -qlp "$0" | sort`, rpm))
@@ -55,6 +61,7 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 
 // A replica leads in the database app of a machine with PostgreSQL. The test does what a newcomer does.
 func TestPackagedExporterOnDebian(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	host(t, "cp", built(t, "*_amd64.deb"), built(t, "*.x86_64.rpm"), folder)
 	host(t, "go", "build", "-o", folder, "./cmd/plexsphere-demo")

@@ -34,14 +34,14 @@ type build struct {
 }
 
 // write builds the image for each platform and writes the layout and the files for "docker load".
-func (b build) write(folder string) error {
+func (b build) write(folder string, architectures []string) error {
 	tag, err := name.NewTag(b.repository + ":" + b.version)
 	if err != nil {
 		return err
 	}
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	var sboms []v1.Image
-	for _, arch := range []string{"amd64", "arm64"} {
+	for _, arch := range architectures {
 		image, err := b.image(arch)
 		if err != nil {
 			return err

@@ -33,6 +33,9 @@ func pushed(t *testing.T) name.Tag {
 	for _, target := range []string{"image", "image-push"} {
 		build := exec.Command("make", "-C", "../..", target,
 			"DIST="+dist, "IMAGE="+tag.Repository.Name(), "RELEASE_VERSION="+tag.TagStr())
+		if os.Getenv("ALL_PLATFORMS") == "" {
+			build.Args = append(build.Args, "RELEASE_MACHINES=linux/"+runtime.GOARCH)
+		}
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("make %s: %v\n%s", target, err, out)
 		}
@@ -71,7 +74,11 @@ func pull(t *testing.T, tag name.Tag) (mine v1.Image) {
 			t.Errorf("%v: %+v, %v are attached, want the SBOM", descriptor.Platform, attached, err)
 		}
 	}
-	if got := strings.Join(platforms, " "); got != "linux/amd64 linux/arm64" {
+	want := "linux/" + runtime.GOARCH
+	if os.Getenv("ALL_PLATFORMS") != "" {
+		want = "linux/amd64 linux/arm64"
+	}
+	if got := strings.Join(platforms, " "); got != want {
 		t.Errorf("the image is for %s", got)
 	}
 	return mine

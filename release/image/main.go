@@ -1,6 +1,6 @@
 // Command image builds the container image of leader-exporter, without a container engine. "make image" calls it.
 //
-// It reads the binaries and the SBOMs in the folder dist, and writes there:
+// Its arguments are architectures. It reads their binaries and SBOMs in the folder dist, and writes there:
 //
 //   - image: an OCI image layout for all platforms, with the SBOMs attached
 //   - leader-exporter-VERSION.linux-ARCH.docker.tar: a file for "docker load" and "podman load"
@@ -10,6 +10,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -47,5 +48,8 @@ func run() error {
 	b := build{
 		dist: *dist, repository: *repository, version: *version, revision: *revision, created: time.Unix(seconds, 0).UTC(),
 	}
-	return b.write(layoutFolder)
+	if flag.NArg() == 0 {
+		return errors.New("name an architecture, such as amd64")
+	}
+	return b.write(layoutFolder, flag.Args())
 }
