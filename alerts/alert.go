@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,9 +31,12 @@ import (
 //	$scrape      the scrape interval
 //	$handover    the longest healthy handover in seconds
 //	$threshold   the longest episode without a warning, in seconds
+//	$unsent      the number of evaluations within the group_wait of Alertmanager
+//	$sampled…    what proves an overlap: $sampledScrapes scrapes in $sampledWindow, which take $sampledSeconds
 //	$(F)         the value of the formula F; $seconds(F) is the same in seconds
 //
-// Tabs in the expression only indent the Go code.
+// Tabs in the expression only indent the Go code. Take intervals only from placeholders: the Helm chart fills them in
+// too.
 type alert struct {
 	name     string
 	severity string
@@ -109,7 +113,7 @@ func (a alert) filler(p Params) func(string) string {
 		election += "{{ with $labels.election }}, election {{ . }}{{ end }}"
 	}
 	window := a.window.duration(p)
-	placeholders := strings.NewReplacer(
+	placeholders := strings.NewReplacer(append(intervalPlaceholders(p),
 		"by (deployment, election", "by ("+strings.Join(p.electionLabels(), ", "),
 		"on (deployment, election", "on ("+strings.Join(p.electionLabels(), ", "),
 		"by (deployment", "by ("+strings.Join(p.GroupBy, ", "),
@@ -125,12 +129,7 @@ func (a alert) filler(p Params) func(string) string {
 		"$wait", a.wait.duration(p).String(),
 		"$window", window.String(),
 		"$seconds", fmt.Sprint(time.Duration(window).Seconds()),
-		"$recent", recent.duration(p).String(),
-		"$interval", fmt.Sprint(p.CheckInterval.Seconds()),
-		"$scrape", model.Duration(p.ScrapeInterval).String(),
-		"$handover", fmt.Sprint(p.longestHandover().Seconds()),
-		"$threshold", fmt.Sprint(p.threshold().Seconds()),
-	)
+	)...)
 	return func(text string) string {
 		return placeholders.Replace(inlineFormula.ReplaceAllStringFunc(text, func(placeholder string) string {
 			found := inlineFormula.FindStringSubmatch(placeholder)
@@ -140,5 +139,21 @@ func (a alert) filler(p Params) func(string) string {
 			}
 			return value.String()
 		}))
+	}
+}
+
+// intervalPlaceholders returns the placeholders that depend only on the intervals, each followed by its value.
+func intervalPlaceholders(p Params) []string {
+	sampled := p.threshold().Truncate(p.ScrapeInterval) + p.ScrapeInterval
+	return []string{
+		"$recent", recent.duration(p).String(),
+		"$interval", fmt.Sprint(p.CheckInterval.Seconds()),
+		"$scrape", model.Duration(p.ScrapeInterval).String(),
+		"$handover", fmt.Sprint(p.longestHandover().Seconds()),
+		"$threshold", fmt.Sprint(p.threshold().Seconds()),
+		"$unsent", strconv.Itoa(int(p.GroupWait / p.EvaluationInterval)),
+		"$sampledScrapes", strconv.Itoa(int(sampled/p.ScrapeInterval) + 2),
+		"$sampledSeconds", fmt.Sprint(sampled.Seconds()),
+		"$sampledWindow", model.Duration(sampled + 2*p.ScrapeInterval).String(),
 	}
 }

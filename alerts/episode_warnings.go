@@ -1,11 +1,6 @@
 package alerts
 
-import (
-	"fmt"
-	"time"
-
-	"github.com/prometheus/common/model"
-)
+import "fmt"
 
 // episodeAlerts warn of the episodes that did not page.
 func episodeAlerts() []alert {
@@ -51,7 +46,7 @@ func warningRecords(p Params) []record {
 		},
 		{
 			name: "background_leader:unpaged_overlap:seconds", comment: "The length of an overlap that needs a warning.",
-			expr: "max by (deployment, election) (" + indent("\n"+episode+`{kind="overlap"}`+sampledOverlap(p)) + "\n)" +
+			expr: "max by (deployment, election) (" + indent("\n"+episode+`{kind="overlap"}`+sampledOverlap()) + "\n)" +
 				unlessPaged(p, "overlap", "BackgroundLeaderMultiple"),
 		},
 	}
@@ -68,36 +63,33 @@ func unlessPaged(p Params, kind, pages string) string {
 		unless on (deployment, election) (
 		  %[1]s
 		  or (
-		    count_over_time(%[1]s[$(%[2]s)]) > %[3]d
+		    count_over_time(%[1]s[$(%[2]s)]) > $unsent
 		    # An episode that ends after the page is another one.
 		    unless on (deployment, election)
-		      max by (deployment, election) (%[4]s{kind=%[5]q}) - $seconds(S + E)
+		      max by (deployment, election) (%[3]s{kind=%[4]q}) - $seconds(S + E)
 		      > max by (deployment, election) (max_over_time(
 		        timestamp(%[1]s)[$(%[2]s):$(E)]
 		      ))
 		  )
-		)`, `ALERTS{alertname=~"`+pages+`",alertstate="firing"}`, remembered, p.GroupWait/p.EvaluationInterval,
-		episodeEnd, kind)
+		)`, `ALERTS{alertname=~"`+pages+`",alertstate="firing"}`, remembered, episodeEnd, kind)
 }
 
 // sampledOverlap finds overlaps of replicas that have only the gauge. Two replicas that claim to lead in the same n
 // scrapes have overlapped for n - 2 scrape intervals, because they are scraped at different moments.
-func sampledOverlap(p Params) string {
-	intervals := int(p.threshold()/p.ScrapeInterval) + 1
-	scrapes := intervals + 2
+func sampledOverlap() string {
 	return fmt.Sprintf(`
 		or (
-		  # Not all replicas publish their terms. Two claimed to lead in the same %[1]d scrapes, which takes %[2]v seconds.
-		  %[2]v + 0 * max_over_time((
+		  # Not all replicas publish their terms. Two claimed to lead in the same $sampledScrapes scrapes, `+
+		`which takes $sampledSeconds seconds.
+		  $sampledSeconds + 0 * max_over_time((
 		    count by (deployment, election) (max by (deployment, election, instance) (
-		      min_over_time(plexsphere_background_leader[%[3]v]) == 1
-		      and count_over_time(plexsphere_background_leader[%[3]v]) >= %[1]d
+		      min_over_time(plexsphere_background_leader[$sampledWindow]) == 1
+		      and count_over_time(plexsphere_background_leader[$sampledWindow]) >= $sampledScrapes
 		    )) > 1
 		    and on (deployment, election)
 		      (plexsphere_background_leader unless plexsphere_background_leader_clock_timestamp_seconds)
-		  )[$(%[4]s):$scrape])
+		  )[$(%s):$scrape])
 		  # It has ended.
-		  unless %[5]s > 1
-		)`, scrapes, (time.Duration(intervals) * p.ScrapeInterval).Seconds(),
-		model.Duration(time.Duration(scrapes)*p.ScrapeInterval), fresh, indent(claims))
+		  unless %s > 1
+		)`, fresh, indent(claims))
 }

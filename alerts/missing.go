@@ -116,9 +116,8 @@ func leaderRecords() []record { //nolint:funlen // a table
 	}
 }
 
-// objective returns a recording rule for the share of scrapes with exactly one leader.
-func objective(p Params) rule {
-	const exactlyOne = `
+// exactlyOne is the expression of [objective].
+const exactlyOne = `
 		(
 		  (
 		    # 1 if a replica has claimed to lead in a recent scrape.
@@ -133,6 +132,9 @@ func objective(p Params) rule {
 		    last_over_time(plexsphere_background_leader[$recent]) or background_leader:unled:replicas
 		  )
 		)` + unplanned
+
+// objective returns a recording rule for the share of scrapes with exactly one leader.
+func objective(p Params) rule {
 	return rule{
 		Record: "background_leader:exactly_one:bool", Expr: alert{expr: exactlyOne}.query(p),
 		comment: "1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than 2 S + T.",

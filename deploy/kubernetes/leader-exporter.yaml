@@ -12,7 +12,7 @@ data:
     targets:
     - dsn_file: /run/secrets/leader-exporter/dsn
       labels:
-        deployment: api
+        deployment: ${POD_NAMESPACE}/api
       name: default
 
 ---
@@ -40,17 +40,20 @@ spec:
     matchLabels: {app.kubernetes.io/name: leader-exporter, app.kubernetes.io/instance: "leader-exporter"}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: leader-exporter, app.kubernetes.io/instance: "leader-exporter"}
+      labels:
+        app.kubernetes.io/instance: leader-exporter
+        app.kubernetes.io/name: leader-exporter
       annotations:
-        checksum/config: bb124fe592c9533022ab7d52d5b7317af8110586dee55f9f40c6c5e6ed67fa10
+        checksum/config: 15d96d99883ceedff4e7b08266483dd7aba432baf3c6331c73f35b0f4690e085
     spec:
       automountServiceAccountToken: false
       securityContext:
+        fsGroup: 65534
+        runAsGroup: 65534
         runAsNonRoot: true
         runAsUser: 65534
-        runAsGroup: 65534
-        fsGroup: 65534
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: leader-exporter
           image: "ghcr.io/plexsphere/leader-exporter:0.1.0"
@@ -60,6 +63,7 @@ spec:
           # Unlike flags, these variables also apply to the command "check" that you run with "kubectl exec".
           env:
             - {name: LEADER_EXPORTER_CONFIG_FILE, value: /etc/leader-exporter/config.yaml}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: http, containerPort: 18861}
             - {name: probes, containerPort: 18862}
@@ -75,8 +79,10 @@ spec:
               memory: 32Mi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/leader-exporter}
             - {name: secret-0, mountPath: /run/secrets/leader-exporter, readOnly: true}

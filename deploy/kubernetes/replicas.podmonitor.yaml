@@ -13,5 +13,5 @@ spec:
       # The rules of the chart and of prometheus-operator.yaml need a scrape at least this often.
       interval: 30s
       relabelings:
-        # The alerts compare replicas and exporter. Set the same label in the exporter's configuration.
-        - {targetLabel: deployment, replacement: api}
+        # Such as prod/api. The alerts compare replicas and exporter, so the exporter's configuration needs the same label.
+        - {sourceLabels: [__meta_kubernetes_namespace], targetLabel: deployment, replacement: $1/api}

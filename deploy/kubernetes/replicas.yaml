@@ -23,9 +23,19 @@ spec:
       # 5 s for preStop, 20 s for the running pass (WithDrain), 10 s for the workers to stop, and 5 s to spare. The
       # elector releases the lock within 2 s after the pass, so another replica leads while slow workers stop.
       terminationGracePeriodSeconds: 40
+      # Both security contexts are for namespaces that enforce the Pod Security Standard "restricted".
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65534
+        runAsGroup: 65534
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: api
           image: registry.example.com/api:1.0.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           env:
             # With connect_timeout=5, an attempt to connect ends within one check interval.
             - name: DATABASE_URL

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -21,29 +23,59 @@ const (
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
-// helmProgram returns the path of Helm, which go.mod pins.
+// programs returns the folder into which tools/kubernetes.sh installs.
 //
-//nolint:gochecknoglobals // asking Go for the path takes a second, so all tests share the answer
-var helmProgram = sync.OnceValues(func() (string, error) {
-	command := exec.Command("go", "tool", "-n", "helm")
-	command.Stderr = os.Stderr // on a new machine, Go lists its downloads here
+//nolint:gochecknoglobals // all tests share the installation
+var programs = sync.OnceValues(func() (string, error) {
+	command := exec.Command("../../tools/kubernetes.sh")
+	command.Stderr = os.Stderr
 	path, err := command.Output()
 	return strings.TrimSpace(string(path)), err
 })
 
-// helm runs Helm, and returns its output and its errors.
-func helm(tb testing.TB, args ...string) (stdout, stderr string, err error) {
+func installed(tb testing.TB, name string) string {
 	tb.Helper()
-	path, err := helmProgram()
+	folder, err := programs()
 	if err != nil {
-		tb.Fatalf("%v\n%s", err, path)
+		tb.Fatal(err)
 	}
+	return filepath.Join(folder, name)
+}
+
+// client runs kubectl or helm with an empty home and environment, so that they cannot reach a cluster of yours.
+func client(tb testing.TB, program string, args ...string) (stdout, stderr string, err error) {
+	tb.Helper()
 	var out, problems bytes.Buffer
-	command := exec.CommandContext(tb.Context(), path, args...)
-	command.Env = append(os.Environ(), "HELM_CACHE_HOME="+tb.TempDir())
+	command := exec.CommandContext(tb.Context(), installed(tb, "bin/"+program), args...)
+	command.Env = []string{"HOME=" + tb.TempDir(), "GOGC=400"}
 	command.Stdout, command.Stderr = &out, &problems
 	err = command.Run()
 	return out.String(), problems.String(), err
+}
+
+// helm runs Helm, and returns its output and its errors.
+func helm(tb testing.TB, args ...string) (stdout, stderr string, err error) {
+	tb.Helper()
+	return client(tb, "helm", args...)
+}
+
+// write returns the path of a new file.
+func write(tb testing.TB, content string) string {
+	tb.Helper()
+	path := filepath.Join(tb.TempDir(), "file.yaml")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		tb.Fatal(err)
+	}
+	return path
+}
+
+func encode(tb testing.TB, value any) string {
+	tb.Helper()
+	content, err := yaml.Marshal(value)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return string(content)
 }
 
 // render returns the manifests of the chart.

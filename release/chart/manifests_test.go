@@ -66,8 +66,7 @@ func find[T runtime.Object](tb testing.TB, objects []runtime.Object) T {
 	return found[0]
 }
 
-// The plain manifests are those of the chart. "make golden" updates them. The exporter has the same label deployment as
-// the replicas in replicas.podmonitor.yaml. Otherwise, BackgroundLeaderMissing fires although a replica leads.
+// The plain manifests are those of the chart. "make golden" updates them.
 func TestPlainManifestsAreThoseOfTheChart(t *testing.T) {
 	const source = "# Made from deploy/helm/leader-exporter by make golden.\n"
 	const restart = "# After a change of the ConfigMap, run: kubectl rollout restart deployment leader-exporter\n"

@@ -1,6 +1,7 @@
 package chart_test
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -19,7 +20,6 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/selfsigned"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
@@ -31,11 +31,7 @@ const patience = 30 * time.Second
 // also with TLS and a password.
 func TestExporterStartsAsTheChartSays(t *testing.T) {
 	t.Parallel()
-	program := filepath.Join(t.TempDir(), "leader-exporter")
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-o", program, "./cmd/leader-exporter")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	program := buildExporter(t)
 	cert, key, err := selfsigned.Certificate()
 	if err != nil {
 		t.Fatal(err)
@@ -79,6 +75,19 @@ func TestExporterStartsAsTheChartSays(t *testing.T) {
 	})
 }
 
+// buildExporter builds the program of a release, whose packages "make test-packages" has already compiled.
+func buildExporter(t *testing.T) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "leader-exporter")
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-trimpath", "-ldflags=-s -w", "-o", program,
+		"./cmd/leader-exporter")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return program
+}
+
 // container runs a container of a Deployment as a process, with its volumes as folders.
 type container struct {
 	spec            core.Container
@@ -89,22 +98,19 @@ type container struct {
 
 func newContainer(t *testing.T, objects []runtime.Object, secrets map[string]map[string]string) *container {
 	t.Helper()
-	pod := find[*apps.Deployment](t, objects).Spec.Template.Spec
-	c := &container{spec: pod.Containers[0]}
-	free := make([]string, 2)
-	for i := range free {
-		address, err := freeport.Address()
-		if err != nil {
-			t.Fatal(err)
+	deployment := find[*apps.Deployment](t, objects)
+	pod, probes := deployment.Spec.Template.Spec, freeAddress(t)
+	c := &container{spec: pod.Containers[0], address: freeAddress(t), probes: "http://" + probes}
+	for i, variable := range c.spec.Env {
+		if from := variable.ValueFrom; from != nil && from.FieldRef.FieldPath == "metadata.namespace" {
+			c.spec.Env[i].Value = cmp.Or(deployment.Namespace, "default")
 		}
-		free[i] = address
 	}
-	c.address, c.probes = free[0], "http://"+free[1]
 	root := t.TempDir()
-	var replacements []string
+	replacements := []string{"billing-db.prod.svc", root} // a folder without a socket
 	for _, port := range c.spec.Ports {
 		if port.Name == c.spec.LivenessProbe.HTTPGet.Port.StrVal {
-			replacements = append(replacements, fmt.Sprintf(":%d", port.ContainerPort), free[1])
+			replacements = append(replacements, fmt.Sprintf(":%d", port.ContainerPort), probes)
 		}
 	}
 	for _, mount := range c.spec.VolumeMounts {

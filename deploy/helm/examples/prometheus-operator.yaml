@@ -3,11 +3,12 @@ config:
   targets:
     - name: default
       dsn_file: /run/secrets/leader-exporter/dsn
-      labels: {deployment: api}
+      labels: {deployment: "${POD_NAMESPACE}/api"}
 serviceMonitor:
   enabled: true
   labels: {release: monitoring}
-  endpoint: {interval: 15s}
+  interval: 15s
 prometheusRule:
-  enabled: true
+  enabled: true # in one release only: the rules cover all namespaces
+  additionalRuleLabels: {team: platform}
   labels: {release: monitoring}

@@ -10,9 +10,10 @@ config:
   targets:
     - name: default
       dsn_file: /run/secrets/leader-exporter/dsn
-      # The alerts compare the exporter with your replicas. If those have a label deployment in Prometheus, set the same
-      # one here. Otherwise, an alert says that nobody leads:
-      # labels: {deployment: api}
+      # Your replicas need the same label in Prometheus, or LeaderExporterDown fires and each outage pages twice. This
+      # one fits deploy/kubernetes/replicas.podmonitor.yaml in the exporter's namespace. If you list targets yourself,
+      # set it for each of them. No two deployments may share a value, not even in different clusters.
+      labels: {deployment: "${POD_NAMESPACE}/api"}
 
 # Existing Secrets. Each of their keys becomes a file: /run/secrets/SECRET/KEY.
 secrets: [leader-exporter]
@@ -21,7 +22,8 @@ secrets: [leader-exporter]
 # docs/command-line.md#flags
 args: []
 
-# To keep the history of past leaders when the pod stops, set the size of a volume, such as 100Mi.
+# To keep the history of past leaders when the pod stops, set the size of a volume, such as 100Mi. Helm never deletes
+# its claim; "kubectl delete pvc" does.
 history:
   size: ""
   storageClassName: "" # default: that of the cluster
@@ -36,26 +38,86 @@ resources:
   requests: {cpu: 10m, memory: 32Mi}
   limits: {memory: 256Mi}
 
-# More fields of the pod: affinity, imagePullSecrets, nodeSelector, priorityClassName, tolerations.
+# Fields of the pod. These five may also stand under "pod".
+affinity: {}
+imagePullSecrets: []
+nodeSelector: {}
+priorityClassName: ""
+tolerations: []
 pod: {}
+
+podLabels: {}
+podAnnotations: {}
+initContainers: []
+extraContainers: []
+extraVolumes: []
+
+# For the exporter's container. "config" can use a variable as ${NAME}.
+extraEnvs: []
+extraVolumeMounts: []
+
+# The exporter needs no rights in Kubernetes, but a login to a cloud database may need an account.
+serviceAccount:
+  create: false
+  name: "" # default with create: that of the Deployment
+  annotations: {}
+automountServiceAccountToken: false
+
+# These meet the Pod Security Standard "restricted". To remove a field, set it to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65534
+  runAsGroup: 65534
+  fsGroup: 65534
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 
 # Lets the Prometheus Operator scrape the exporter. Prometheus ignores the ServiceMonitor unless its
 # serviceMonitorSelector matches these labels.
 serviceMonitor:
   enabled: false
   labels: {release: kube-prometheus-stack}
-  # More fields of the endpoint, such as scheme, tlsConfig and basicAuth. The default interval is 30s, the longest that
-  # the rules allow. If you set scrapeTimeout, also set interval, or that of your Prometheus applies.
+  interval: "" # default: 30s; with a scrapeTimeout, that of your Prometheus
+  scrapeTimeout: ""
+  relabelings: []
+  metricRelabelings: []
+  # Any fields of the endpoint, such as scheme, tlsConfig and basicAuth.
   endpoint: {}
 
-# The alert rules, for replicas with a check interval of 5s and for scrapes and evaluations every 30s or more often.
-# They need the metrics of your replicas too. Prometheus ignores the rules unless its ruleSelector matches these labels.
+# The alert rules. Enable them in one release only: they cover all deployments that Prometheus sees, and need the
+# metrics of your replicas too.
 prometheusRule:
   enabled: false
+  # Prometheus ignores the rules unless its ruleSelector matches these labels.
   labels: {release: kube-prometheus-stack}
+  additionalLabels: {}
+
+  # The rules compute their waiting times from these intervals. If deployments differ, set the longest.
+  checkInterval: "" # of your replicas; default: the longest check_interval in "config", or 5s
+  scrapeInterval: 30s # of your replicas; if that of serviceMonitor is longer, it counts
+  scrapeTimeout: 10s # likewise
+  interval: 30s # of the evaluation
+  groupWait: 30s # of Alertmanager
+
+  # For each alert, such as {team: payments}. Unless you set namespace here, an alert gets that of its replicas, or
+  # else that of its exporter.
+  additionalRuleLabels: {}
+  additionalRuleAnnotations: {}
+
+  # Replaces the chart's rules and the intervals above, for example to identify deployments by other labels:
+  #
+  #   leader-exporter rules --scrape-interval=30s --group-by=cluster --group-by=deployment >rules.yaml
+  #   helm upgrade … --set-file prometheusRule.file=rules.yaml
+  file: ""
+  # More rules of your own. The chart changes nothing in them.
+  rules: []
 
 # The dashboards, as ConfigMaps for the sidecar of Grafana's chart. The sidecar looks for this label. Unless its
-# searchNamespace is ALL, as in kube-prometheus-stack, it looks only in Grafana's namespace.
+# searchNamespace is ALL, as in kube-prometheus-stack, it looks only in Grafana's namespace. Enable them in one release
+# only: they show all deployments.
 dashboards:
   enabled: false
   labels: {grafana_dashboard: "1"}

@@ -7,3 +7,53 @@
 {{- define "leader-exporter.labels" -}}
 {app.kubernetes.io/name: {{ .Chart.Name }}, app.kubernetes.io/instance: {{ quote .Release.Name }}}
 {{- end }}
+
+{{- /* The fields of the ServiceMonitor's endpoint, without its port. */}}
+{{- define "leader-exporter.endpoint" -}}
+{{- $endpoint := .Values.serviceMonitor.endpoint | default dict | deepCopy }}
+{{- range $name, $value := pick .Values.serviceMonitor "interval" "scrapeTimeout" "relabelings" "metricRelabelings" }}
+{{- if $value }}{{ $_ := set $endpoint $name $value }}{{ end }}
+{{- end }}
+{{- /* The operator drops an endpoint whose timeout is longer than its interval. */}}
+{{- if not (or (hasKey $endpoint "interval") $endpoint.scrapeTimeout) }}{{ $_ := set $endpoint "interval" "30s" }}{{ end }}
+{{- toYaml $endpoint }}
+{{- end }}
+
+{{- /* The exporter's file. The default label deployment gives way to one that the ServiceMonitor sets. */}}
+{{- define "leader-exporter.config" -}}
+{{- $config := deepCopy .Values.config }}
+{{- range (include "leader-exporter.endpoint" . | fromYaml).relabelings }}
+{{- if and $.Values.serviceMonitor.enabled (eq (toString .targetLabel) "deployment") }}
+{{- range $config.targets }}
+{{- if eq (toString (.labels).deployment) "${POD_NAMESPACE}/api" }}{{ $_ := unset .labels "deployment" }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $config }}
+{{- end }}
+
+{{- define "leader-exporter.serviceAccount" -}}
+{{- with .Values.serviceAccount }}
+{{- if .name }}{{ .name }}{{ else if .create }}{{ include "leader-exporter.name" $ }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /*
+A template for Prometheus that finds the namespace of an alert, given the labels that identify a deployment. It takes
+that of the exporter that the alert names, else of the deployment's replicas, else of its exporter. The rules remember a
+vanished deployment for 6h.
+*/}}
+{{- define "leader-exporter.namespaceOfAlert" -}}
+{{- $matchers := list }}
+{{- $values := `(or $labels.instance "")` }}
+{{- range $i, $label := . }}
+{{- $matchers = append $matchers (printf "%s=%%[%d]q" $label (add $i 2)) }}
+{{- $values = printf `%s (or $labels.%s "")` $values $label }}
+{{- end }}
+{{- $query := "last_over_time(leader_lock_up{instance=%[1]q}[5m])" }}
+{{- range list "plexsphere_background_leader" "leader_lock_up" }}
+{{- $query = printf `%s or on () last_over_time(%s{%s,namespace!=""}[6h])` $query . (join "," $matchers) }}
+{{- end }}
+{{- printf "{{ with printf `%s` %s | query }}" $query $values }}
+{{- `{{ . | sortByLabel "namespace" | first | label "namespace" }}{{ end }}` }}
+{{- end }}

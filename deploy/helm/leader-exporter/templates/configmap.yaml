@@ -10,4 +10,4 @@ metadata:
   labels: {{ include "leader-exporter.labels" . }}
 data:
   config.yaml: |
-    {{- toYaml .Values.config | nindent 4 }}
+    {{- include "leader-exporter.config" . | nindent 4 }}

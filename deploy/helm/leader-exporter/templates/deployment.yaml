@@ -14,21 +14,29 @@ spec:
     matchLabels: {{ include "leader-exporter.labels" . }}
   template:
     metadata:
-      labels: {{ include "leader-exporter.labels" . }}
-      annotations:
-        {{- /* Restarts the exporter when its configuration changes. */}}
-        checksum/config: {{ toYaml .Values.config | sha256sum }}
+      labels: {{- merge (include "leader-exporter.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      {{- /* The checksum restarts the exporter when its configuration changes. */}}
+      {{- $checksum := dict "checksum/config" (include "leader-exporter.config" . | sha256sum) }}
+      annotations: {{- merge $checksum (.Values.podAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
-      {{- with .Values.pod }}
+      {{- $pod := .Values.pod | default dict | deepCopy }}
+      {{- range $name, $value := pick .Values "affinity" "imagePullSecrets" "initContainers" "nodeSelector" "priorityClassName" "tolerations" }}
+      {{- if $value }}{{ $_ := set $pod $name $value }}{{ end }}
+      {{- end }}
+      {{- with $pod }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
-      automountServiceAccountToken: false
+      {{- with include "leader-exporter.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ .Values.automountServiceAccountToken | default false }}
+      {{- /* "helm upgrade --reuse-values" ignores values.yaml, so both security contexts repeat their defaults. */}}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65534
-        runAsGroup: 65534
-        fsGroup: 65534
-        seccompProfile: {type: RuntimeDefault}
+        {{- with .Values.podSecurityContext }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
+        {runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}
+        {{- end }}
       containers:
         - name: leader-exporter
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -44,6 +52,14 @@ spec:
             {{- if .Values.history.size }}
             - {name: LEADER_EXPORTER_HISTORY_PATH, value: /var/lib/leader-exporter/history}
             {{- end }}
+            {{- $names := list }}
+            {{- range .Values.extraEnvs }}{{ $names = append $names .name }}{{ end }}
+            {{- if not (has "POD_NAMESPACE" $names) }}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            {{- end }}
+            {{- with .Values.extraEnvs }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: http, containerPort: 18861}
             - {name: probes, containerPort: 18862}
@@ -53,9 +69,11 @@ spec:
             httpGet: {path: /-/ready, port: probes}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            {{- with .Values.securityContext }}
+            {{- toYaml . | nindent 12 }}
+            {{- else }}
+            {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+            {{- end }}
           volumeMounts:
             - {name: config, mountPath: /etc/leader-exporter}
             {{- range $i, $secret := .Values.secrets }}
@@ -64,6 +82,12 @@ spec:
             {{- if .Values.history.size }}
             - {name: history, mountPath: /var/lib/leader-exporter}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: config
           configMap: {name: {{ include "leader-exporter.name" . }}}
@@ -74,4 +98,7 @@ spec:
         {{- if .Values.history.size }}
         - name: history
           persistentVolumeClaim: {claimName: {{ include "leader-exporter.name" . }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -4,6 +4,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: {{ include "leader-exporter.name" . }}
   labels: {{ include "leader-exporter.labels" . }}
+  annotations: {helm.sh/resource-policy: keep}
 spec:
   accessModes: [ReadWriteOnce]
   {{- with .Values.history.storageClassName }}

@@ -1,9 +1,38 @@
 {{- if .Values.prometheusRule.enabled }}
+{{- $values := .Values.prometheusRule }}
+{{- $text := $values.file | default (include "leader-exporter.rules" .) }}
+{{- $file := fromYaml $text }}
+{{- $groups := ($file.spec | default $file).groups }}
+{{- if or (not $groups) (and $file.apiVersion (not $file.spec)) }}
+{{- fail "prometheusRule.file: not a rule file for Prometheus; pass the output of leader-exporter rules with --set-file" }}
+{{- end }}
+{{- /* The comment at the top of a generated file names its labels. */}}
+{{- $groupBy := list }}
+{{- range regexFindAll `--group-by=\w+` $text -1 }}{{ $groupBy = append $groupBy (trimPrefix "--group-by=" .) }}{{ end }}
+{{- $groupBy = $groupBy | default (list "deployment") }}
+{{- $labels := $values.additionalRuleLabels | default dict | deepCopy }}
+{{- range concat $groupBy (list "alertname" "election" "instance" "target" "datname" "loop" "worker") }}
+{{- if hasKey $labels . }}
+{{- fail (printf "prometheusRule.additionalRuleLabels: the alerts need their own label %s" .) }}
+{{- end }}
+{{- end }}
+{{- if not (or (has "namespace" $groupBy) (hasKey $labels "namespace")) }}
+{{- $_ := set $labels "namespace" (include "leader-exporter.namespaceOfAlert" $groupBy) }}
+{{- end }}
+{{- range $groups }}
+{{- range .rules }}
+{{- if .alert }}
+{{- $_ := set . "labels" (mergeOverwrite (.labels | default dict) $labels) }}
+{{- $_ := set . "annotations" (mergeOverwrite (.annotations | default dict) ($values.additionalRuleAnnotations | default dict)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with $values.rules }}{{ $groups = append $groups (dict "name" "additional" "rules" .) }}{{ end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "leader-exporter.name" . }}
-  labels: {{- toYaml .Values.prometheusRule.labels | nindent 4 }}
+  labels: {{- merge (dict) ($values.additionalLabels | default dict) ($values.labels | default dict) | toYaml | nindent 4 }}
 spec:
-  {{- .Files.Get "files/background-leader.rules.yaml" | nindent 2 }}
+  groups: {{- toYaml $groups | nindent 4 }}
 {{- end }}

@@ -9,12 +9,5 @@ spec:
     matchLabels: {{ include "leader-exporter.labels" . }}
   endpoints:
     - port: http
-      {{- $endpoint := .Values.serviceMonitor.endpoint | default dict }}
-      {{- /* The operator drops an endpoint whose timeout is longer than its interval. */}}
-      {{- if not (or (hasKey $endpoint "interval") $endpoint.scrapeTimeout) }}
-      interval: 30s
-      {{- end }}
-      {{- with $endpoint }}
-      {{- toYaml . | nindent 6 }}
-      {{- end }}
+      {{- include "leader-exporter.endpoint" . | nindent 6 }}
 {{- end }}

@@ -1,0 +1,3 @@
+# The dashboards, for the sidecar of Grafana's chart.
+dashboards:
+  enabled: true

@@ -1,0 +1,4 @@
+# The history of past leaders outlives the pod.
+history:
+  size: 100Mi
+  storageClassName: standard
