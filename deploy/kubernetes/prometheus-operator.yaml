@@ -631,6 +631,25 @@ spec:
             (or $labels.instance "") (or $labels.deployment "") | query }}{{ . | sortByLabel
             "namespace" | first | label "namespace" }}{{ end }}'
           severity: warning
+      - alert: LeaderExporterHistoryNotSaved
+        annotations:
+          description: For at least 10m, the exporter {{ $labels.instance }}{{ if and
+            $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has
+            kept new terms only in memory. It loses them when it stops. Its status page
+            and its log have the reason.
+          runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterHistoryNotSaved.md
+          summary: An exporter{{ if and $labels.deployment }} of deployment {{ $labels.deployment
+            }}{{ end }} cannot save its history.
+        expr: |
+          min by (deployment, instance) (last_over_time(leader_exporter_history_last_save_successful[1m10s])) == 0
+        for: 10m
+        labels:
+          namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
+            or on () last_over_time(plexsphere_background_leader{deployment=%[2]q,namespace!=""}[6h])
+            or on () last_over_time(leader_lock_up{deployment=%[2]q,namespace!=""}[6h])`
+            (or $labels.instance "") (or $labels.deployment "") | query }}{{ . | sortByLabel
+            "namespace" | first | label "namespace" }}{{ end }}'
+          severity: warning
       - alert: BackgroundLoopFailing
         annotations:
           description: 'For at least 10m, more passes of the loop {{ $labels.loop }} of

@@ -514,6 +514,16 @@
     description: For at least <<=5 CI + S + T + E>>, leader_lock_database_in_recovery has been {{ $value }} for target {{ $labels.target }}, deployment {{ $labels.deployment }}. A standby does not show the locks of the primary, so nothing verifies who leads.
     runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterOnStandby.md
   for: <<=5 CI + S + T + E>>
+- alert: LeaderExporterHistoryNotSaved
+  expr: |
+    min by (deployment, instance) (last_over_time(leader_exporter_history_last_save_successful[<<=2 S + T>>])) == 0
+  labels:
+    severity: warning
+  annotations:
+    summary: An exporter{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} cannot save its history.
+    description: For at least <<=max(60 CI, 20 S)>>, the exporter {{ $labels.instance }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has kept new terms only in memory. It loses them when it stops. Its status page and its log have the reason.
+    runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterHistoryNotSaved.md
+  for: <<=max(60 CI, 20 S)>>
 - alert: BackgroundLoopFailing
   expr: |
     sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[<<=max(60 CI, 20 S)>>])))
