@@ -84,14 +84,15 @@ func TestReleaseSaysWhyItRefuses(t *testing.T) {
 	refuse(version, "the tree has changes. Commit or remove them, and try again:\n M CHANGELOG.md")
 }
 
-// shareNodeModules saves the clone an "npm ci", if the checkout has installed the same packages on the same file system.
+// shareNodeModules saves the clone an "npm ci", if the checkout has installed the same packages.
 func shareNodeModules(t *testing.T, clone string) {
 	t.Helper()
 	if out, err := run("..", "sh", "-ec", `
 		installed=grafana-plugin/node_modules/.package-lock.json
 		make --question $installed
 		cmp grafana-plugin/package-lock.json "$0/grafana-plugin/package-lock.json"
-		cp -al grafana-plugin/node_modules "$0/grafana-plugin" 2>/dev/null
+		cp -al grafana-plugin/node_modules "$0/grafana-plugin" 2>/dev/null ||
+			cp -a grafana-plugin/node_modules "$0/grafana-plugin"
 		cp --remove-destination $installed "$0/$installed"`, clone); err != nil {
 		t.Logf("the clone installs its own packages: %v\n%s", err, out)
 	}
