@@ -95,6 +95,7 @@ func mayImport() map[string][]string {
 		"internal/proof/replica":         {"leader", "lockkey"},
 		"internal/pgconnect":             nil,
 		"internal/safesql":               nil,
+		"internal/testing/pgexporter":    nil,
 		"internal/testing/selfsigned":    nil,
 		"internal/testing/syncbuf":       nil,
 		"internal/testing/testapp":       {"leader"},
