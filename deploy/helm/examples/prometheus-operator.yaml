@@ -12,3 +12,6 @@ prometheusRule:
   enabled: true # in one release only: the rules cover all namespaces
   additionalRuleLabels: {team: platform}
   labels: {release: monitoring}
+  # To link each alert to its dashboard:
+  # additionalRuleAnnotations:
+  #   dashboard_url: https://grafana.example/d/plexsphere-leader-deployment?var-deployment={{ urlquery $labels.deployment }}
