@@ -297,6 +297,90 @@ spec:
           )
         record: background_leader:unpaged_overlap:seconds
       - expr: |
+          max by (deployment, loop) (
+            label_replace(
+              last_over_time(plexsphere_background_loop_last_success_timestamp_seconds[2m30s]),
+              "reason", "1", "", ""
+            ) or label_replace(
+              # The rule remembers its result. It starts anew after an hour without one.
+              last_over_time(background_leader:loop_waiting_since:timestamp[1h])
+              or on (deployment, loop) time() + 0 * max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s])),
+              "reason", "2", "", ""
+            ) or label_replace(
+              # Time without a leader does not count.
+              last_over_time(background_leader:loop_waiting_since:timestamp[1h]) + 30
+              and on (deployment) (
+                background_leader:unled:replicas or background_leader:crashing:terms
+                or max_over_time(background_leader_planned_downtime[1m35s:30s]) == 1
+              ),
+              "reason", "3", "", ""
+            ) or label_replace(
+              # A tick may have succeeded while Prometheus was down, on a replica that is gone.
+              last_over_time(plexsphere_background_loop_due_timestamp_seconds[1h]) < time()
+              unless on (deployment, loop) last_over_time(background_leader:loop_waiting_since:timestamp[2m40s]),
+              "reason", "4", "", ""
+            )
+          )
+          # Forget a Ticker that was removed.
+          and on (deployment, loop) (
+            max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s]))
+            or last_over_time(background_leader:loop_waiting_since:timestamp[1h]) and on (deployment) (
+              background_leader:unled:replicas or background_leader:crashing:terms
+              or max_over_time(background_leader_planned_downtime[1m35s:30s]) == 1
+            )
+          )
+        record: background_leader:loop_waiting_since:timestamp
+      - expr: |
+          time() - min by (deployment, loop) (
+            label_replace(
+              # The leader says it.
+              last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s])
+              unless on (deployment, instance)
+                max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0,
+              "reason", "1", "", ""
+            ) or label_replace(
+              # A handover delays a Ticker by up to one period. Up to an hour of that is tolerated.
+              background_leader:loop_waiting_since:timestamp
+              + on (deployment, loop) max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s]))
+              + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s])), 3600),
+              "reason", "2", "", ""
+            )
+          ) > 0
+          unless on (deployment) (
+            background_leader:unled:replicas or background_leader:crashing:terms
+            or max_over_time(background_leader_planned_downtime[1m35s:30s]) == 1
+          )
+        record: background_leader:loop_late:seconds
+      - expr: |
+          time() + 0 * (
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[2m30s]))) > 0
+          )
+          or max by (deployment, loop) (last_over_time(background_leader:loop_failure:timestamp[1h]))
+            and on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s])
+        record: background_leader:loop_failure:timestamp
+      - expr: |
+          background_leader:loop_failure:timestamp > on (deployment, loop) (
+            background_leader:loop_waiting_since:timestamp + 150
+            or on (deployment, loop) max by (deployment, loop) (last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s]))
+          )
+        record: background_leader:loop_unrepaired:timestamp
+      - expr: |
+          time() + 0 * (
+            max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
+            unless on (deployment, instance, loop) (
+              max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[2m30s])) == 0
+              and on (deployment, instance, loop)
+                last_over_time(plexsphere_background_loop_running[1m10s] offset 2m30s) == 1
+            )
+          )
+          or max by (deployment, instance, loop) (last_over_time(background_leader:loop_pass_start:timestamp[1h]))
+            and on (deployment, instance, loop) last_over_time(plexsphere_background_loop_timeout_seconds[1m10s])
+        record: background_leader:loop_pass_start:timestamp
+      - expr: |
+          time() - background_leader:loop_pass_start:timestamp
+          < on (deployment, instance, loop) max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
+        record: background_leader:loop_within_limit:seconds
+      - expr: |
           (
             (
               # 1 if a replica has claimed to lead in a recent scrape.
@@ -659,13 +743,45 @@ spec:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment
             }} fails.
         expr: |
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[10m])))
-          >
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[10m])))
-          or
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h]))) > 1.5
-          and
-          sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h]))) == 0
+          (
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[10m])))
+            >
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[10m])))
+            or
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h]))) > 1.5
+            and
+            sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h]))) == 0
+          )
+          # A scheduled job retries at once, so the number of its failures says little.
+          unless max by (deployment, loop) (last_over_time(plexsphere_background_loop_missed_total[1m10s]))
+          # Work is overdue because it has failed.
+          or sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h])))
+            and on (deployment, loop) background_leader:loop_late:seconds > 1200
+            and on (deployment, loop) background_leader:loop_unrepaired:timestamp
+        for: 10m
+        labels:
+          namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
+            or on () last_over_time(plexsphere_background_leader{deployment=%[2]q,namespace!=""}[6h])
+            or on () last_over_time(leader_lock_up{deployment=%[2]q,namespace!=""}[6h])`
+            (or $labels.instance "") (or $labels.deployment "") | query }}{{ . | sortByLabel
+            "namespace" | first | label "namespace" }}{{ end }}'
+          severity: warning
+      - alert: BackgroundLoopOverdue
+        annotations:
+          description: For at least 10m, the loop {{ $labels.loop }} of deployment {{
+            $labels.deployment }} has been overdue. A replica leads, but no pass runs.
+          runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
+          summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment
+            }} is overdue.
+        expr: |
+          max by (deployment, loop) (background_leader:loop_late:seconds > 1200)
+          # BackgroundLoopStalled reports a pass that does not end.
+          unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s]) == 1
+          # BackgroundLoopFailing reports one that has failed.
+          unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
+          # BackgroundWorkerExhausted reports a worker with the name of the loop.
+          unless on (deployment, loop)
+            label_replace(last_over_time(plexsphere_worker_exhausted[1m10s]) == 1, "loop", "$1", "worker", "(.*)")
         for: 10m
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -686,6 +802,7 @@ spec:
           max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[1m10s])) == 1
           and
           max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[2m])) == 0
+          unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds
         for: 30m
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -698,8 +815,8 @@ spec:
         annotations:
           description: For at least 1m40s, plexsphere_worker_exhausted has been {{ $value
             }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment
-            {{ $labels.deployment }}. The worker does not run again until you restart
-            its process.
+            {{ $labels.deployment }}. Unless the service sets RetryExhausted, the worker
+            stays down until you restart its process.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerExhausted.md
           summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment
             }} has used up its restarts.

@@ -269,6 +269,90 @@
           ))
       )
     )
+- record: background_leader:loop_waiting_since:timestamp
+  expr: |
+    max by (deployment, loop) (
+      label_replace(
+        last_over_time(plexsphere_background_loop_last_success_timestamp_seconds[<<=4 S + E>>]),
+        "reason", "1", "", ""
+      ) or label_replace(
+        # The rule remembers its result. It starts anew after an hour without one.
+        last_over_time(background_leader:loop_waiting_since:timestamp[1h])
+        or on (deployment, loop) time() + 0 * max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[<<=2 S + T>>])),
+        "reason", "2", "", ""
+      ) or label_replace(
+        # Time without a leader does not count.
+        last_over_time(background_leader:loop_waiting_since:timestamp[1h]) + <<seconds=E>>
+        and on (deployment) (
+          background_leader:unled:replicas or background_leader:crashing:terms
+          or max_over_time(background_leader_planned_downtime[<<=5 CI + S + T + E>>:<<scrape>>]) == 1
+        ),
+        "reason", "3", "", ""
+      ) or label_replace(
+        # A tick may have succeeded while Prometheus was down, on a replica that is gone.
+        last_over_time(plexsphere_background_loop_due_timestamp_seconds[1h]) < time()
+        unless on (deployment, loop) last_over_time(background_leader:loop_waiting_since:timestamp[<<=4 S + T + E>>]),
+        "reason", "4", "", ""
+      )
+    )
+    # Forget a Ticker that was removed.
+    and on (deployment, loop) (
+      max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[<<=2 S + T>>]))
+      or last_over_time(background_leader:loop_waiting_since:timestamp[1h]) and on (deployment) (
+        background_leader:unled:replicas or background_leader:crashing:terms
+        or max_over_time(background_leader_planned_downtime[<<=5 CI + S + T + E>>:<<scrape>>]) == 1
+      )
+    )
+- record: background_leader:loop_late:seconds
+  expr: |
+    time() - min by (deployment, loop) (
+      label_replace(
+        # The leader says it.
+        last_over_time(plexsphere_background_loop_due_timestamp_seconds[<<=2 S + T>>])
+        unless on (deployment, instance)
+          max by (deployment, instance) (last_over_time(plexsphere_background_leader[<<=2 S + T>>])) == 0,
+        "reason", "1", "", ""
+      ) or label_replace(
+        # A handover delays a Ticker by up to one period. Up to an hour of that is tolerated.
+        background_leader:loop_waiting_since:timestamp
+        + on (deployment, loop) max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[<<=2 S + T>>]))
+        + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[<<=2 S + T>>])), 3600),
+        "reason", "2", "", ""
+      )
+    ) > 0
+    unless on (deployment) (
+      background_leader:unled:replicas or background_leader:crashing:terms
+      or max_over_time(background_leader_planned_downtime[<<=5 CI + S + T + E>>:<<scrape>>]) == 1
+    )
+- record: background_leader:loop_failure:timestamp
+  expr: |
+    time() + 0 * (
+      sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[<<=4 S + E>>]))) > 0
+    )
+    or max by (deployment, loop) (last_over_time(background_leader:loop_failure:timestamp[1h]))
+      and on (deployment, loop) last_over_time(plexsphere_background_loop_running[<<=2 S + T>>])
+- record: background_leader:loop_unrepaired:timestamp
+  expr: |
+    background_leader:loop_failure:timestamp > on (deployment, loop) (
+      background_leader:loop_waiting_since:timestamp + <<seconds=4 S + E>>
+      or on (deployment, loop) max by (deployment, loop) (last_over_time(plexsphere_background_loop_due_timestamp_seconds[<<=2 S + T>>]))
+    )
+- record: background_leader:loop_pass_start:timestamp
+  expr: |
+    time() + 0 * (
+      max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[<<=2 S + T>>]))
+      unless on (deployment, instance, loop) (
+        max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[<<=4 S + E>>])) == 0
+        and on (deployment, instance, loop)
+          last_over_time(plexsphere_background_loop_running[<<=2 S + T>>] offset <<=4 S + E>>) == 1
+      )
+    )
+    or max by (deployment, instance, loop) (last_over_time(background_leader:loop_pass_start:timestamp[1h]))
+      and on (deployment, instance, loop) last_over_time(plexsphere_background_loop_timeout_seconds[<<=2 S + T>>])
+- record: background_leader:loop_within_limit:seconds
+  expr: |
+    time() - background_leader:loop_pass_start:timestamp
+    < on (deployment, instance, loop) max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[<<=2 S + T>>]))
 - record: background_leader:exactly_one:bool
   expr: |
     (
@@ -526,13 +610,21 @@
   for: <<=max(60 CI, 20 S)>>
 - alert: BackgroundLoopFailing
   expr: |
-    sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[<<=max(60 CI, 20 S)>>])))
-    >
-    sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[<<=max(60 CI, 20 S)>>])))
-    or
-    sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h]))) > 1.5
-    and
-    sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h]))) == 0
+    (
+      sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[<<=max(60 CI, 20 S)>>])))
+      >
+      sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[<<=max(60 CI, 20 S)>>])))
+      or
+      sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h]))) > 1.5
+      and
+      sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h]))) == 0
+    )
+    # A scheduled job retries at once, so the number of its failures says little.
+    unless max by (deployment, loop) (last_over_time(plexsphere_background_loop_missed_total[<<=2 S + T>>]))
+    # Work is overdue because it has failed.
+    or sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h])))
+      and on (deployment, loop) background_leader:loop_late:seconds > <<seconds=max(120 CI, 40 S)>>
+      and on (deployment, loop) background_leader:loop_unrepaired:timestamp
   labels:
     severity: warning
   annotations:
@@ -540,11 +632,29 @@
     description: 'For at least <<=max(60 CI, 20 S)>>, more passes of the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} have failed than succeeded. Recently failed passes: {{ $value | printf "%.0f" }}.'
     runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
   for: <<=max(60 CI, 20 S)>>
+- alert: BackgroundLoopOverdue
+  expr: |
+    max by (deployment, loop) (background_leader:loop_late:seconds > <<seconds=max(120 CI, 40 S)>>)
+    # BackgroundLoopStalled reports a pass that does not end.
+    unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[<<=2 S + T>>]) == 1
+    # BackgroundLoopFailing reports one that has failed.
+    unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
+    # BackgroundWorkerExhausted reports a worker with the name of the loop.
+    unless on (deployment, loop)
+      label_replace(last_over_time(plexsphere_worker_exhausted[<<=2 S + T>>]) == 1, "loop", "$1", "worker", "(.*)")
+  labels:
+    severity: warning
+  annotations:
+    summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
+    description: For at least <<=max(60 CI, 20 S)>>, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass runs.
+    runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
+  for: <<=max(60 CI, 20 S)>>
 - alert: BackgroundLoopStalled
   expr: |
     max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[<<=2 S + T>>])) == 1
     and
     max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[<<=4 S>>])) == 0
+    unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds
   labels:
     severity: warning
   annotations:
@@ -559,6 +669,6 @@
     severity: warning
   annotations:
     summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has used up its restarts.
-    description: For at least <<=2 S + T + E>>, plexsphere_worker_exhausted has been {{ $value }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment {{ $labels.deployment }}. The worker does not run again until you restart its process.
+    description: For at least <<=2 S + T + E>>, plexsphere_worker_exhausted has been {{ $value }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment {{ $labels.deployment }}. Unless the service sets RetryExhausted, the worker stays down until you restart its process.
     runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerExhausted.md
   for: <<=2 S + T + E>>
