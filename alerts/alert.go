@@ -67,12 +67,14 @@ var (
 func (a alert) rule(p Params) rule {
 	fill := a.filler(p)
 	return rule{
-		Alert:       a.name,
-		Expr:        a.query(p),
-		For:         a.wait.duration(p),
-		Labels:      map[string]string{"severity": a.severity},
-		Annotations: &annotations{fill(a.summary), fill(a.description), p.RunbookBaseURL + "/" + a.name + ".md"},
-		comment:     string(cmp.Or(a.wait, a.window)) + ": " + a.reason,
+		Alert:  a.name,
+		Expr:   a.query(p),
+		For:    a.wait.duration(p),
+		Labels: map[string]string{"severity": a.severity},
+		Annotations: &annotations{
+			fill(a.summary), fill(a.description), p.RunbookBaseURL + "/" + a.name + ".md", dashboardURL(p),
+		},
+		comment: string(cmp.Or(a.wait, a.window)) + ": " + a.reason,
 	}
 }
 

@@ -1,6 +1,9 @@
 package alerts
 
 import (
+	"fmt"
+	"hash/crc32"
+	"regexp"
 	"strings"
 	"time"
 
@@ -31,6 +34,7 @@ type grafanaRule struct {
 	Data         []grafanaQuery    `yaml:"data"`
 	NoDataState  string            `yaml:"noDataState"`
 	ExecErrState string            `yaml:"execErrState"`
+	MissingEvals int               `yaml:"missing_series_evals_to_resolve"`
 	For          model.Duration    `yaml:"for"`
 	Labels       map[string]string `yaml:"labels"`
 	Annotations  annotations       `yaml:"annotations"`
@@ -46,27 +50,65 @@ type grafanaQuery struct {
 // grafanaRules returns the alerts as a provisioning file. An alert fires for each result of its query, like in
 // Prometheus, even if the value is 0.
 func grafanaRules(p Params) grafanaFile {
-	const query, condition, expression = "A", "B", "__expr__"
-	group := grafanaGroup{1, groupName, groupName, model.Duration(p.EvaluationInterval), nil}
-	for _, a := range all(p) {
-		r := a.rule(p)
-		group.Rules = append(group.Rules, grafanaRule{
-			UID: r.Alert, Title: r.Alert, Condition: condition, NoDataState: "OK", ExecErrState: "Error",
-			For: r.For, Labels: r.Labels,
-			Annotations: annotations{
-				grafanaText(r.Annotations.Summary), grafanaText(r.Annotations.Description), r.Annotations.RunbookURL,
-			},
-			Data: []grafanaQuery{
-				{query, p.DataSourceUID, map[string]int{"from": 600, "to": 0}, map[string]any{
-					"refId": query, "expr": r.Expr, "instant": true, "range": false,
-				}},
-				{condition, expression, map[string]int{"from": 0, "to": 0}, map[string]any{
-					"refId": condition, "type": "math", "expression": "is_number($" + query + ")",
-				}},
-			},
-		})
+	name := groupName
+	if p.GrafanaName != "" {
+		name += "-" + p.GrafanaName
 	}
+	group := grafanaGroup{1, name, name, model.Duration(p.EvaluationInterval), nil}
+	for _, a := range all(p) {
+		// With "Error", each rule would send its own texts and severity while Prometheus is down.
+		group.Rules = append(group.Rules, a.rule(p).forGrafana(p, "KeepLast"))
+	}
+	group.Rules = append(group.Rules, queryFailure(p).forGrafana(p, "Alerting"))
 	return grafanaFile{1, []grafanaGroup{group}}
+}
+
+// queryFailure returns a rule whose query never has a result. So it fires only if the query fails.
+func queryFailure(p Params) rule {
+	return rule{
+		Alert: "BackgroundLeaderQueryFailing", Expr: "vector(0) > 0", For: model.Duration(3 * p.EvaluationInterval),
+		Labels: map[string]string{"severity": critical},
+		Annotations: &annotations{
+			Summary: "Grafana cannot query Prometheus",
+			Description: "The other alerts of this folder keep their last state, so a missing leader goes unnoticed. " +
+				"Check Prometheus, and test its data source in Grafana.",
+		},
+	}
+}
+
+// forGrafana translates the rule. onError is its state while its query fails.
+func (r rule) forGrafana(p Params, onError string) grafanaRule {
+	const query, condition, expression = "A", "B", "__expr__"
+	uid := r.Alert
+	if p.GrafanaName != "" { // a hash, because a UID has at most 40 characters
+		uid += fmt.Sprintf("-%08x", crc32.ChecksumIEEE([]byte(p.GrafanaName)))
+	}
+	texts := *r.Annotations
+	texts.Summary, texts.Description = grafanaText(texts.Summary), grafanaText(texts.Description)
+	return grafanaRule{
+		UID: uid, Title: r.Alert, Condition: condition, NoDataState: "OK", ExecErrState: onError, MissingEvals: 1,
+		For: r.For, Labels: r.Labels, Annotations: texts,
+		Data: []grafanaQuery{
+			{query, p.DataSourceUID, map[string]int{"from": 600, "to": 0}, map[string]any{
+				"refId": query, "expr": r.Expr, "instant": true, "range": false,
+			}},
+			{condition, expression, map[string]int{"from": 0, "to": 0}, map[string]any{
+				"refId": condition, "type": "math", "expression": "is_number($" + query + ")",
+			}},
+		},
+	}
+}
+
+var grafanaName = regexp.MustCompile(`^[\w.-]{0,64}$`)
+
+func checkGrafanaName(p Params) error {
+	switch {
+	case p.GrafanaName != "" && p.Format != FormatGrafana:
+		return fmt.Errorf("needs Format %q", FormatGrafana)
+	case !grafanaName.MatchString(p.GrafanaName):
+		return fmt.Errorf("%q is not a name of up to 64 letters, digits, dots, hyphens and underscores", p.GrafanaName)
+	}
+	return nil
 }
 
 // grafanaText translates a template. Grafana replaces environment variables in most fields of a provisioning file, but

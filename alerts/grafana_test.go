@@ -41,7 +41,7 @@ func TestGrafanaCanFillInTheTexts(t *testing.T) {
 			if err := parsed.Execute(&out, data); err != nil {
 				t.Errorf("%s: %v", rule.Title, err)
 			}
-			if name != "runbook_url" && !strings.Contains(out.String(), "deployment prod") {
+			if name != "runbook_url" && rule.Title != queryFailing && !strings.Contains(out.String(), "deployment prod") {
 				t.Errorf("%s: %s does not name the deployment: %s", rule.Title, name, &out)
 			}
 		}

@@ -48,6 +48,12 @@ type Params struct {
 	ResourceLabels map[string]string
 	// DataSourceUID identifies the Prometheus data source in Grafana. FormatGrafana needs it.
 	DataSourceUID string
+	// GrafanaName names a further set of rules in one Grafana. The set gets its own UIDs, group and folder, so that it
+	// does not replace another one. Only for FormatGrafana.
+	GrafanaName string
+	// GrafanaURL is the address of the Grafana that has the dashboards. If set, alerts link to their dashboard in the
+	// annotation dashboard_url.
+	GrafanaURL string
 }
 
 // Format is an output format for the rules.
@@ -109,7 +115,9 @@ func (p Params) validate() error {
 		checkThreshold(p),
 		checkGroupBy(p.GroupBy),
 		forParameter("Selector", checkSelector(p.Selector)),
-		checkRunbookBaseURL(p.RunbookBaseURL),
+		forParameter("RunbookBaseURL", checkURL(p.RunbookBaseURL)),
+		forParameter("GrafanaURL", checkGrafanaURL(p.GrafanaURL)),
+		forParameter("GrafanaName", checkGrafanaName(p)),
 		checkFormat(p),
 	)
 }
@@ -184,13 +192,13 @@ func checkSelector(selector string) error {
 	return nil
 }
 
-func checkRunbookBaseURL(base string) error {
+func checkURL(base string) error {
 	parsed, err := url.Parse(base)
 	if err != nil || parsed.Host == "" || (parsed.Scheme != "http" && parsed.Scheme != "https") {
-		return fmt.Errorf("RunbookBaseURL: %q is not an http or https URL", base)
+		return fmt.Errorf("%q is not an http or https URL", base)
 	}
 	if strings.Contains(base, "{{") {
-		return fmt.Errorf("RunbookBaseURL: %q contains a template", base)
+		return fmt.Errorf("%q contains a template", base)
 	}
 	return nil
 }

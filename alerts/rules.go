@@ -53,13 +53,6 @@ func document(p Params) any {
 
 // head returns the comment at the top of the rule file.
 func head(p Params) string {
-	format := ""
-	if p.Format != FormatPrometheus {
-		format = " --format=" + string(p.Format)
-	}
-	if p.EpisodeThreshold != 0 {
-		format += " --episode-threshold=" + p.EpisodeThreshold.String()
-	}
 	return fmt.Sprintf(`# Alert rules for the background leader. If your intervals or labels differ, generate your own:
 #   leader-exporter rules --check-interval=%s --scrape-interval=%s --scrape-timeout=%s \
 #     --evaluation-interval=%s --group-wait=%s --group-by=%s%s
@@ -68,7 +61,8 @@ func head(p Params) string {
 # tightly than "or".
 `,
 		model.Duration(p.CheckInterval), model.Duration(p.ScrapeInterval), model.Duration(p.ScrapeTimeout),
-		model.Duration(p.EvaluationInterval), model.Duration(p.GroupWait), strings.Join(p.GroupBy, " --group-by="), format)
+		model.Duration(p.EvaluationInterval), model.Duration(p.GroupWait), strings.Join(p.GroupBy, " --group-by="),
+		optionalFlags(p))
 }
 
 // file is a Prometheus rule file.
@@ -107,9 +101,10 @@ type rule struct {
 }
 
 type annotations struct {
-	Summary     string `yaml:"summary"`
-	Description string `yaml:"description"`
-	RunbookURL  string `yaml:"runbook_url"`
+	Summary      string `yaml:"summary"`
+	Description  string `yaml:"description"`
+	RunbookURL   string `yaml:"runbook_url,omitempty"`
+	DashboardURL string `yaml:"dashboard_url,omitempty"`
 }
 
 // MarshalYAML implements yaml.Marshaler. It adds the comment.

@@ -39,6 +39,9 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 	flags.Lookup("resource-label").DefValue = "" // hides "(default [])" in the help
 	flags.StringVar(&r.DataSourceUID, "datasource-uid", "",
 		"UID of the Prometheus data source in Grafana. --format=grafana needs it.")
+	flags.StringVar(&r.GrafanaName, "grafana-name", "",
+		"With --format=grafana, the `name` of a further set of rules. Without one, a second file replaces the first.")
+	flags.StringVar(&r.GrafanaURL, "grafana-url", "", "The `URL` of your Grafana. Alerts then link to their dashboard.")
 }
 
 // printRules prints the alert rules, and returns the exit code.
@@ -66,5 +69,6 @@ func flagNames() *strings.Replacer {
 		"ScrapeTimeout: ", "--scrape-timeout: ", "EvaluationInterval: ", "--evaluation-interval: ",
 		"GroupWait: ", "--group-wait: ", "EpisodeThreshold: ", "--episode-threshold: ",
 		"GroupBy: ", "--group-by: ", "Selector: ", "--selector: ", "RunbookBaseURL: ", "--runbook-base-url: ",
+		"GrafanaName: ", "--grafana-name: ", "GrafanaURL: ", "--grafana-url: ",
 		"DataSourceUID: ", "--datasource-uid: ", "Format: ", "--format: ", "Format ", "--format ")
 }

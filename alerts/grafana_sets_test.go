@@ -1,0 +1,79 @@
+package alerts_test
+
+import (
+	"strings"
+	"testing"
+	"text/template"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/alerts"
+)
+
+const queryFailing = "BackgroundLeaderQueryFailing"
+
+type provisionedGroup struct {
+	Name, Folder string
+	Rules        []struct {
+		UID, Title  string
+		OnError     string `yaml:"execErrState"`
+		Annotations map[string]string
+	}
+}
+
+func provisioned(t *testing.T, p alerts.Params) provisionedGroup {
+	t.Helper()
+	p.Format, p.DataSourceUID = alerts.FormatGrafana, "prom"
+	var file struct{ Groups []provisionedGroup }
+	if err := yaml.Unmarshal([]byte(mustRules(t, p)), &file); err != nil {
+		t.Fatal(err)
+	}
+	return file.Groups[0]
+}
+
+func TestGrafanaSetsDoNotReplaceEachOther(t *testing.T) {
+	taken := map[string]bool{}
+	for _, name := range []string{"", "production-eu-west-1", "production-eu-west-2"} {
+		group := provisioned(t, alerts.Params{GrafanaName: name})
+		keys := []string{"group " + group.Name, "folder " + group.Folder}
+		for _, rule := range group.Rules {
+			keys = append(keys, rule.UID)
+			if len(rule.UID) > 40 || name == "" && rule.UID != rule.Title {
+				t.Errorf("set %q: the UID %s is too long, or not that of earlier releases", name, rule.UID)
+			}
+		}
+		for _, key := range keys {
+			if taken[key] {
+				t.Errorf("set %q uses %s again", name, key)
+			}
+			taken[key] = true
+		}
+	}
+}
+
+func TestGrafanaSendsOneAlertIfQueriesFail(t *testing.T) {
+	var sent []string
+	for _, rule := range provisioned(t, alerts.Params{}).Rules {
+		if rule.OnError != "KeepLast" {
+			sent = append(sent, rule.Title+" "+rule.OnError)
+		}
+	}
+	if len(sent) != 1 || sent[0] != queryFailing+" Alerting" {
+		t.Errorf("these rules react: %q", sent)
+	}
+}
+
+func TestGrafanaLinkOpensTheDeployment(t *testing.T) {
+	for label, want := range map[string]string{
+		"deployment": "deployment?var-datasource=prom&var-lock=a%26b&var-deployment=eu%2Fprod%2B1",
+		"cluster":    "fleet?var-datasource=prom&var-lock=a%26b",
+	} {
+		rule := provisioned(t, alerts.Params{GrafanaURL: "https://g/x/", Lock: "a&b", GroupBy: []string{label}}).Rules[0]
+		link := template.Must(template.New("").Parse("{{ $labels := . }}" + rule.Annotations["dashboard_url"]))
+		var got strings.Builder
+		err := link.Execute(&got, map[string]string{label: "eu/prod+1"})
+		if want = "https://g/x/d/plexsphere-leader-" + want; err != nil || got.String() != want {
+			t.Errorf("link %s, error %v; want %s", &got, err, want)
+		}
+	}
+}
