@@ -4,6 +4,7 @@ const filter = { targets: ['$target'], databases: ['$database'], locks: ['$lock'
 
 const query = (queryType, more = {}) => ({ refId: 'A', datasource, queryType, ...filter, ...more });
 
+const faultsFirst = { id: 'sortBy', options: { sort: [{ field: 'leads' }] } };
 const table = { custom: { filterable: true } };
 const override = (name, id, value) => ({ matcher: { id: 'byName', options: name }, properties: [{ id, value }] });
 // The columns of a table, each with its width in pixels. 0 means a share of the remaining width.
@@ -16,13 +17,13 @@ const columns = (widths) => ({
 const currentColumns = columns({
   target: 110,
   datname: 110,
-  lock: 150,
-  verdict: 80,
+  lock: 220,
+  verdict: 100,
   holder: 0,
   client_addr: 130,
   term_start: 170,
-  heartbeat_age_seconds: 120,
-  waiters: 75,
+  heartbeat_age_seconds: 145,
+  waiters: 100,
   error: 0,
   leads: 80,
   doubt: 100,
@@ -36,21 +37,51 @@ const termColumns = columns({
   client_addr: 130,
   target: 110,
   datname: 110,
-  lock: 150,
+  lock: 220,
 });
 const stat = {
   graphMode: 'none',
-  reduceOptions: { calcs: ['lastNotNull'], fields: '', values: false },
+  reduceOptions: { calcs: ['last'], fields: '', values: false },
   text: { titleSize: 14, valueSize: 24 }, // otherwise, the names of many locks are too small to read
   wideLayout: false,
 };
 
 // The panels with their queries.
 const panels = {
+  leader: {
+    type: 'stat',
+    title: 'Leader',
+    description: 'The holder of each lock at the last refresh, if it leads. Faults come first.',
+    targets: [query('current')],
+    transformations: [faultsFirst, ...columns({ target: 0, datname: 0, lock: 0, leader: 0 }).transformations],
+    fieldConfig: {
+      defaults: { unit: 'string', noValue: 'unknown', color: { mode: 'fixed', fixedColor: '#8e8e8e' } },
+      overrides: [
+        override('leader', 'mappings', [
+          {
+            type: 'value',
+            options: {
+              'no leader': { color: 'red' },
+              'several holders': { color: 'red' },
+              unknown: { color: '#8e8e8e' },
+            },
+          },
+          { type: 'regex', options: { pattern: '.+', result: { color: 'green' } } },
+        ]),
+      ],
+    },
+    options: {
+      ...stat,
+      colorMode: 'background_solid',
+      textMode: 'value_and_name',
+      text: { titleSize: 14 },
+      reduceOptions: { calcs: [], fields: '/^leader$/', values: true },
+    },
+  },
   current: {
     type: 'table',
     title: 'Who leads',
-    description: 'The current holder of each lock, and whether it leads. Changes appear without a refresh.',
+    description: 'The current holder of each lock, and whether it leads. Grafana Live updates it between refreshes.',
     targets: [query('current', { live: true })],
     fieldConfig: {
       defaults: { unit: 'none', ...table },
@@ -60,6 +91,7 @@ const panels = {
       ],
     },
     transformations: [
+      faultsFirst,
       ...currentColumns.transformations,
       { id: 'organize', options: { indexByName: { target: 0, datname: 1, lock: 2, leads: 3, verdict: 4, doubt: 5 } } },
     ],
@@ -110,7 +142,7 @@ const panels = {
   holders: {
     type: 'stat',
     title: 'Sessions that hold the lock',
-    description: '1 in normal operation. Empty if the exporter cannot reach the server.',
+    description: '1 in normal operation. Unknown if the exporter cannot reach the server.',
     targets: [query('stats', { stat: 'holders' })],
     fieldConfig: {
       defaults: {
@@ -121,7 +153,8 @@ const panels = {
         thresholds: {
           mode: 'absolute',
           steps: [
-            { color: 'red', value: null },
+            { color: '#8e8e8e', value: null },
+            { color: 'red', value: 0 },
             { color: 'text', value: 1 }, // a holder need not lead
             { color: 'red', value: 2 },
           ],
@@ -162,7 +195,7 @@ const panels = {
   events: {
     type: 'table',
     title: 'Changes',
-    description: 'Changes since you opened this dashboard.',
+    description: 'Changes since you opened this panel. It stays empty without a connection to Grafana Live.',
     targets: [query('events')],
     fieldConfig: { defaults: { unit: 'none', ...table }, overrides: [] },
     options: { showHeader: true, sortBy: [{ displayName: 'time', desc: true }] },
@@ -179,6 +212,7 @@ const variable = (name, label, kind, filters) => ({
   query: { refId: name, kind, ...filters },
   multi: true,
   includeAll: true,
+  allValue: '__all__', // a list of all names would not fit into the name of a channel
   current: { text: ['All'], value: ['$__all'] },
   refresh: 2,
   sort: 1,
@@ -215,13 +249,23 @@ export function dashboard() {
       ],
     },
     panels: [
-      place(panels.current, 1, 0, 0, 24, 7),
-      place(panels.timeline, 2, 0, 7, 24, 8),
-      place(panels.leaders, 7, 0, 15, 8, 6),
-      place(panels.holders, 3, 8, 15, 8, 6),
-      place(panels.heartbeat, 4, 16, 15, 8, 6),
-      place(panels.terms, 5, 0, 21, 24, 8),
-      place(panels.events, 6, 0, 29, 24, 8),
+      place(panels.leader, 8, 0, 0, 24, 4),
+      place(panels.current, 1, 0, 4, 24, 7),
+      place(panels.timeline, 2, 0, 11, 24, 7),
+      {
+        type: 'row',
+        id: 9,
+        title: 'Numbers, terms and changes',
+        collapsed: true,
+        gridPos: { x: 0, y: 18, w: 24, h: 1 },
+        panels: [
+          place(panels.leaders, 7, 0, 19, 8, 6),
+          place(panels.holders, 3, 8, 19, 8, 6),
+          place(panels.heartbeat, 4, 16, 19, 8, 6),
+          place(panels.terms, 5, 0, 25, 24, 8),
+          place(panels.events, 6, 0, 33, 24, 8),
+        ],
+      },
     ],
   };
 }

@@ -1,4 +1,4 @@
-// Checks the result of "make plugin" in dist/ against the requirements of Grafana and its plugin catalogue.
+// Checks the result of "make plugin" in dist/ against the requirements of Grafana.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -107,7 +107,7 @@ test('the plugin does not access files or environment variables', () => {
 test('each panel has a description, a unit and the selected data source', () => {
   assert.ok(dashboard.uid && dashboard.schemaVersion >= 39 && dashboard.__inputs === undefined);
   const asked = new Set();
-  for (const panel of dashboard.panels) {
+  for (const panel of dashboard.panels.flatMap((one) => one.panels ?? one)) {
     assert.ok(panel.description, panel.title);
     assert.ok(panel.fieldConfig.defaults.unit, panel.title);
     for (const { datasource, ...target } of panel.targets) {

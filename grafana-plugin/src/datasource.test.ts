@@ -1,7 +1,7 @@
 import { dateTime, toDataFrame, type DataQueryRequest } from '@grafana/data';
-import { StreamingFrameAction } from '@grafana/runtime';
-import { firstValueFrom } from 'rxjs';
-import { describe, expect, it } from 'vitest';
+import { DataSourceWithBackend, StreamingFrameAction, setGrafanaLiveSrv, type GrafanaLiveSrv } from '@grafana/runtime';
+import { BehaviorSubject, firstValueFrom, of } from 'rxjs';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { testDatasource } from './test/datasource';
 import type { LeaderQuery, LeaderVariableQuery } from './types';
@@ -36,6 +36,27 @@ describe('LeaderDatasource', () => {
       databases: [],
       locks: ['a,b'],
     });
+  });
+
+  it('keeps the text around variables, and does not filter by "All"', () => {
+    const { datasource } = testDatasource({ region: ['eu', 'us'], n: ['1', '$&'], lock: '__all__' });
+    expect(datasource.interpolate({ targets: ['prod-$region-$n!'], locks: ['$lock', 'x'] }, {})).toEqual({
+      targets: ['prod-eu-1!', 'prod-eu-$&!', 'prod-us-1!', 'prod-us-$&!'],
+      databases: [],
+      locks: [],
+    });
+  });
+
+  it.each([true, false])('asks for a channel only if Live connects: %s', async (connects) => {
+    const send = vi.spyOn(DataSourceWithBackend.prototype, 'query').mockReturnValue(of({ data: [] }));
+    onTestFinished(() => send.mockRestore());
+    const state = new BehaviorSubject(false);
+    setGrafanaLiveSrv({ getConnectionState: () => state.asObservable() } as GrafanaLiveSrv);
+    const { datasource } = testDatasource();
+    const answer = firstValueFrom(datasource.query({ ...request(1), targets: [{ refId: 'A', live: true }] }));
+    state.next(connects);
+    await answer;
+    expect(send.mock.calls.map(([sent]) => sent.targets)).toEqual([[{ refId: 'A', live: connects }]]);
   });
 
   it('keeps empty filters empty', () => {

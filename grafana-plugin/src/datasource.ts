@@ -1,20 +1,36 @@
 import {
   LiveChannelScope,
   type AnnotationSupport,
+  type DataQueryRequest,
+  type DataQueryResponse,
   type DataSourceInstanceSettings,
   type ScopedVars,
 } from '@grafana/data';
 import {
   DataSourceWithBackend,
   StreamingFrameAction,
+  getGrafanaLiveSrv,
   getTemplateSrv,
   type StreamOptionsProvider,
   type TemplateSrv,
 } from '@grafana/runtime';
+import { catchError, defer, first, of, switchMap, timeout, type Observable } from 'rxjs';
 
 import { AnnotationEditor } from './components/QueryEditor';
 import type { Filter, LeaderQuery, NameKind } from './types';
 import { LeaderVariables } from './variables';
+
+/** The "Custom all value" of a variable that switches its filter off. */
+const all = '__all__';
+
+/** isLiveConnected emits once. It waits a moment, because a page that has just loaded is still connecting. */
+function isLiveConnected(): Observable<boolean> {
+  return defer(() => getGrafanaLiveSrv().getConnectionState()).pipe(
+    first(Boolean),
+    timeout(1000),
+    catchError(() => of(false))
+  );
+}
 
 /** LeaderDatasource sends queries to the backend of the plugin, which uses the exporter's API. */
 export class LeaderDatasource extends DataSourceWithBackend<LeaderQuery> {
@@ -46,26 +62,40 @@ export class LeaderDatasource extends DataSourceWithBackend<LeaderQuery> {
     return { queryType: 'current' };
   }
 
+  // Grafana keeps the first answer to a live query until the channel sends another one, even after a refresh.
+  query(request: DataQueryRequest<LeaderQuery>): Observable<DataQueryResponse> {
+    if (!request.targets.some(({ live }) => live)) {
+      return super.query(request);
+    }
+    const targets = request.targets.map((target) => ({ ...target, live: false }));
+    return isLiveConnected().pipe(switchMap((connected) => super.query(connected ? request : { ...request, targets })));
+  }
+
   applyTemplateVariables(query: LeaderQuery, scoped: ScopedVars): LeaderQuery {
     return { ...query, ...this.interpolate(query, scoped) };
   }
 
   /** interpolate replaces variables with their values. A variable with several values becomes several names. */
   interpolate(filter: Filter, scoped: ScopedVars): Required<Filter> {
-    const values = (names: string[] = []) => names.flatMap((name) => this.valuesOf(name, scoped));
+    const values = (names: string[] = []) => {
+      const found = names.flatMap((name) => this.valuesOf(name, scoped));
+      return found.includes(all) ? [] : found;
+    };
     return { targets: values(filter.targets), databases: values(filter.databases), locks: values(filter.locks) };
   }
 
+  /** valuesOf returns one name for each combination of the variables' values. */
   private valuesOf(name: string, scoped: ScopedVars): string[] {
-    let several: string[] | undefined;
-    const text = this.templates.replace(name, scoped, (value: string | string[]) => {
-      if (Array.isArray(value)) {
-        several = value;
-        return '';
-      }
-      return value;
-    });
-    return several ?? (text === '' ? [] : [text]);
+    const lists: string[][] = [];
+    const [start, ...rest] = this.templates
+      .replace(name, scoped, (value: string | string[]) => {
+        lists.push([value].flat());
+        return '\0'; // no name contains it
+      })
+      .split('\0');
+    return lists
+      .reduce((names, values, i) => names.flatMap((text) => values.map((value) => text + value + rest[i])), [start])
+      .filter((text) => text !== '');
   }
 
   /** names returns the targets, databases or locks that match the filter. */

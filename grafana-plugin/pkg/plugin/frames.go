@@ -72,7 +72,21 @@ func currentFrame(locks []exporter.Lock) *data.Frame {
 		leadsColumn(locks),
 		withConfig(column("doubt", locks, func(l exporter.Lock) string { return l.Doubt }), "", "",
 			"Why the holder may not lead"),
+		column("leader", locks, leaderName),
 	)
+}
+
+// leaderName returns the name of the holder if it leads, or else the state of the lock.
+func leaderName(lock exporter.Lock) string {
+	switch {
+	case lock.Verdict == exporter.Multiple:
+		return several
+	case lock.Verdict == exporter.Unheld || lock.HeldWithoutLeader():
+		return noLeader
+	case lock.Leads() && lock.Holder != nil:
+		return cmp.Or(currentName(*lock.Holder), backendName(lock.Holder.PID))
+	}
+	return stateUnknown
 }
 
 func leadsColumn(locks []exporter.Lock) *data.Field {

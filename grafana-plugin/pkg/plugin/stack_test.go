@@ -160,6 +160,11 @@ func newDatabase(tb testing.TB) string {
 // acquireLock acquires the leader lock in the database with this application_name, until release is called.
 func acquireLock(tb testing.TB, database, name string) (release func()) {
 	tb.Helper()
+	return acquireWith(tb, "pg_try_advisory_lock", database, name)
+}
+
+func acquireWith(tb testing.TB, function, database, name string) (release func()) {
+	tb.Helper()
 	session := exec.Command("psql", "-XAtq", dsn(database))
 	session.Env = append(os.Environ(), "PGAPPNAME="+name)
 	in, err := session.StdinPipe()
@@ -173,7 +178,7 @@ func acquireLock(tb testing.TB, database, name string) (release func()) {
 	if err := session.Start(); err != nil {
 		tb.Fatal(err)
 	}
-	if _, err := io.WriteString(in, "SELECT pg_try_advisory_lock(1886156915, 1);\n"); err != nil {
+	if _, err := io.WriteString(in, "SELECT "+function+"(1886156915, 1);\n"); err != nil {
 		tb.Fatal(err)
 	}
 	if line, err := bufio.NewReader(out).ReadString('\n'); line != "t\n" {

@@ -36,10 +36,12 @@ export function testDatasource(variables: Record<string, string | string[]> = {}
     getVariables: () => [],
     containsTemplate: () => false,
     updateTimeRange: () => undefined,
-    replace: (text = '', _scoped, format?: string | ((value: string | string[]) => string)) => {
-      const value = text.startsWith('$') ? variables[text.slice(1)] : undefined;
-      return value === undefined ? text : typeof format === 'function' ? format(value) : String(value);
-    },
+    replace: (text = '', _scoped, format?: string | ((value: string | string[]) => string)) =>
+      text.replace(/\$(\w+)/g, (match, name: string) => {
+        const value = variables[name] ?? match;
+        // Grafana does not format a custom value for "All".
+        return typeof format === 'function' && value !== '__all__' ? format(value) : String(value);
+      }),
   };
   const datasource = new LeaderDatasource(settings, templates);
   const names: Record<string, string[]> = {

@@ -55,7 +55,9 @@ func (h *handler) locks(w http.ResponseWriter, r *http.Request) {
 		s := target.Snapshot()
 		response.Targets = append(response.Targets, target.State(s))
 		for _, lock := range target.LockStates(s) {
-			if matches(names.Get("datname"), lock.Datname) && matches(names.Get("lock"), lock.Lock) {
+			// A lock whose database is unknown may be the one that the client asks for.
+			inDatabase := lock.Datname == "" || matches(names.Get("datname"), lock.Datname)
+			if inDatabase && matches(names.Get("lock"), lock.Lock) {
 				response.Locks = append(response.Locks, lock)
 			}
 		}

@@ -174,3 +174,15 @@ func TestTermOfAHolderThatIsGoneIsNotOngoing(t *testing.T) {
 		s.Changes, s.Locks[0].Known, s.Locks[0].HolderGone = nil, false, true
 	}
 }
+
+func TestLockOfAnUnknownDatabaseMatchesEachName(t *testing.T) {
+	r := newRig(t, "up", "down")
+	r.poll(t, "up", free())
+	failed := free()
+	failed.Err = errors.New("refused")
+	r.poll(t, "down", failed)
+	body := r.get("/api/v1/locks?datname=another").Body.String()
+	if !strings.Contains(body, `"unknown"`) || strings.Contains(body, `"unheld"`) {
+		t.Errorf("want only the locks of the target that is down: %s", body)
+	}
+}

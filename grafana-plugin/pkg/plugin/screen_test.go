@@ -1,0 +1,86 @@
+package plugin_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/grafana/grafana-plugin-sdk-go/backend"
+)
+
+// openDashboard returns a function that refreshes the plugin's dashboard for one database. Its result has the words and
+// colours of each panel, as Grafana's display code computes them.
+func openDashboard(t *testing.T, url, database string) (refresh func() map[string]string) {
+	t.Helper()
+	node := exec.CommandContext(t.Context(), "node", "../../screens/plugin.mjs")
+	node.Stderr = os.Stderr
+	in, inErr := node.StdinPipe()
+	out, outErr := node.StdoutPipe()
+	if err := errors.Join(inErr, outErr, node.Start()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = node.Wait() })
+	printed := json.NewDecoder(out)
+	var queries map[string]struct{ QueryType, Stat string }
+	if err := printed.Decode(&queries); err != nil {
+		t.Fatalf("%v; make test-plugin installs the Node.js modules", err)
+	}
+	d := instance(t, backend.DataSourceInstanceSettings{URL: url})
+	return func() (shown map[string]string) {
+		answers := make(map[string]backend.DataResponse)
+		for title, q := range queries {
+			answers[title] = ask(t, d, q.QueryType, fmt.Sprintf(`{"stat": %q, "databases": [%q]}`, q.Stat, database), recent())
+		}
+		if err := errors.Join(json.NewEncoder(in).Encode(answers), printed.Decode(&shown)); err != nil {
+			t.Fatal(err)
+		}
+		return shown
+	}
+}
+
+// The exporter sees only the lock. So a leader without the lock looks like a gap, overdue work looks healthy, and an
+// overlap shows only if both sessions hold the lock.
+func TestDashboardInEachState(t *testing.T) {
+	t.Parallel()
+	database := newDatabase(t)
+	p := startExporter(t, dsn(database), "127.0.0.1:0")
+	refresh := openDashboard(t, p.url, database)
+	expect := func(state, want string) {
+		t.Helper()
+		eventually(t, func() (bool, any) {
+			shown := refresh()
+			got := strings.Join([]string{
+				shown["Leader"], shown["Who leads"], shown["Leaders over time"], shown["Leaders now"],
+				shown["Sessions that hold the lock"],
+			}, " | ")
+			return got == want, state + ": " + got
+		})
+	}
+
+	release := acquireLock(t, database, "api/a")
+	expect("healthy, or work overdue", "a (green) | yes (green), held (plain) | a (blue) | 1 (green) | 1 (plain)")
+	release()
+	expect("gap, or leader without the lock",
+		"no leader (red) | no (red), unheld (red) | no leader (red) | 0 (red) | 0 (red)")
+
+	release = acquireLock(t, database, "psql")
+	expect("psql as holder", "no leader (red) | no (red), held (plain) | no leader (red) | 0 (red) | 1 (plain)")
+	release()
+	p.await(t, "")
+
+	acquireWith(t, "pg_try_advisory_lock_shared", database, "api/a")
+	acquireWith(t, "pg_try_advisory_lock_shared", database, "api/b")
+	expect("overlap", "several holders (red) | no (red), multiple (red) | several holders (red) | 0 (red) | 2 (red)")
+
+	if out, err := psql("postgres", "DROP DATABASE "+database+" WITH (FORCE)"); err != nil {
+		t.Fatal(err, out)
+	}
+	expect("database down",
+		"unknown (grey) | unknown (grey), unknown (grey) | unknown (grey) | unknown (grey) | unknown (grey)")
+	p.stop()
+	expect("deployment vanished", "unknown (grey) |  |  | unknown (grey) | unknown (grey)")
+}

@@ -1,0 +1,27 @@
+// Serves pkg/plugin/screen_test.go. It prints the queries of the plugin's dashboard by panel. Then it reads one line of
+// answers after the other, and prints what the panels show.
+import { createInterface } from 'node:readline';
+
+import { dashboard } from '../scripts/dashboard.mjs';
+import { allPanels, display, grafana } from './display.mjs';
+
+const panels = allPanels(dashboard());
+const print = (entries) => console.log(JSON.stringify(Object.fromEntries(entries)));
+
+// present reduces a panel to what it says about the current state.
+function present({ type }, shown) {
+  if (type === 'state-timeline') {
+    return Object.values(shown).map((bars) => bars.at(-1)).join();
+  }
+  return Array.isArray(shown) ? shown.map((row) => `${row.leads}, ${row.verdict}`).join() : shown;
+}
+
+print(panels.map(({ title, targets: [{ queryType, stat }] }) => [title, { queryType, stat }]));
+for await (const line of createInterface({ input: process.stdin })) {
+  const answers = JSON.parse(line);
+  const shown = panels.map(async (panel) => {
+    const frames = (answers[panel.title].frames ?? []).map(grafana.dataFrameFromJSON);
+    return [panel.title, present(panel, await display(panel, frames))];
+  });
+  print(await Promise.all(shown));
+}
