@@ -236,7 +236,8 @@ plugin: $(PLUGIN)/node_modules/.package-lock.json ## Build the Grafana plugin in
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) run ./pack
 
 # Builds the plugin only for this machine, because each platform takes minutes. The linter runs go vet.
-test-plugin: ## Build and test the Grafana plugin
+test-plugin: ## Build and test the Grafana plugin, and test what all dashboards show
+	@tools/setup.sh promtool
 	@tools/timed.sh "$@ npm ci" $(MAKE) --no-print-directory $(PLUGIN)/node_modules/.package-lock.json
 	@tools/timed.sh "$@ lint" $(MAKE) --no-print-directory lint-plugin
 	@tools/timed.sh "$@ frontend" $(MAKE) --no-print-directory plugin-frontend

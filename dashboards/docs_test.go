@@ -33,10 +33,13 @@ func firstColumn(t *testing.T, heading string) []string {
 	return cells[1:]
 }
 
-func TestDocumentationListsAllPanels(t *testing.T) {
+func TestDocumentationListsTheFirstScreens(t *testing.T) {
 	for i, heading := range []string{"Background leaders", "Background leader of a deployment"} {
 		var titles []string
-		for _, p := range boards(t)[i].charts() {
+		for _, p := range boards(t)[i].Panels[1:] {
+			if p.Type == "row" {
+				break
+			}
 			titles = append(titles, p.Title)
 		}
 		if listed := firstColumn(t, heading); !slices.Equal(listed, titles) {

@@ -55,6 +55,7 @@ func TestTimelinesShowAnOutageBetweenTwoSteps(t *testing.T) {
 		claim("a", outage), claim("b", "0x75"), held(outage), lockSeries("leader_lock_holders", outage),
 		holderIs("a", "1x50 stale _x3 1x20"),
 		{exporterUp, outage},
+		{`background_leader:exactly_one:bool{deployment="demo"}`, outage},
 		{`ALERTS{deployment="demo",alertname="BackgroundLeaderMissing",alertstate="firing"}`, "_x52 1 1 1 stale"},
 	}
 	broken := map[string][]sample{

@@ -32,25 +32,15 @@ type panel struct {
 	Title       string `json:"title"`
 	Description string `json:"description"`
 	GridPos     struct{ X, Y, W, H int }
+	Panels      []panel  `json:"panels"` // of a collapsed row
 	Targets     []target `json:"targets"`
 	FieldConfig struct {
-		Defaults  field `json:"defaults"`
-		Overrides []struct {
-			Matcher struct {
-				ID      string `json:"id"`
-				Options string `json:"options"`
-			} `json:"matcher"`
-			Properties []struct {
-				ID    string          `json:"id"`
-				Value json.RawMessage `json:"value"`
-			} `json:"properties"`
-		} `json:"overrides"`
+		Defaults field `json:"defaults"`
 	} `json:"fieldConfig"`
 	Transformations []struct {
 		ID      string `json:"id"`
 		Options struct {
-			RenameByName  map[string]string `json:"renameByName"`
-			ExcludeByName map[string]bool   `json:"excludeByName"`
+			RenameByName map[string]string `json:"renameByName"`
 		} `json:"options"`
 	} `json:"transformations"`
 }
@@ -65,22 +55,8 @@ type target struct {
 }
 
 type field struct {
-	Unit       string    `json:"unit"`
-	NoValue    string    `json:"noValue"`
-	Mappings   []mapping `json:"mappings"`
-	Thresholds struct {
-		Steps []step `json:"steps"`
-	} `json:"thresholds"`
-}
-
-type step struct {
-	Value *float64 `json:"value"`
-	Color string   `json:"color"`
-}
-
-type mapping struct {
-	Type    string          `json:"type"`
-	Options json.RawMessage `json:"options"`
+	Unit    string `json:"unit"`
+	NoValue string `json:"noValue"`
 }
 
 type variable struct {
@@ -113,6 +89,11 @@ func boards(tb testing.TB) []board {
 		if err := json.Unmarshal(embedded[name], &b); err != nil {
 			tb.Fatalf("%s: %v", name, err)
 		}
+		var expanded []panel
+		for _, p := range b.Panels {
+			expanded = append(append(expanded, p), p.Panels...)
+		}
+		b.Panels = expanded
 		all = append(all, b)
 	}
 	return all

@@ -100,7 +100,6 @@ const exporterUp = `leader_lock_up{deployment="demo",instance="x",target="t"}`
 // scrape per minute.
 func TestPanelsInUnusualStates(t *testing.T) {
 	t.Parallel()
-	alert := series{`ALERTS{deployment="demo",alertname="BackgroundLeaderMissing",alertstate="firing"}`, "_ _ _ 1 1"}
 	terms := func(values string) series { return lockSeries("leader_lock_terms_total", values) }
 	for _, tc := range []struct {
 		name, query string
@@ -223,18 +222,6 @@ func TestPanelsInUnusualStates(t *testing.T) {
 			[]series{holderIs("r1", "1 1 stale"), lockSeries("leader_lock_held", "1 1 stale"), terms("7 7 stale")},
 			[]sample{{`{deployment="demo",election="default",holder="unknown"}`, 7}},
 		},
-		{
-			"two holders, one after the other", "deployment.json: Who holds the lock: B",
-			[]series{holderIs("api/r2", "1 1 stale"), holderIs("api/r1", "_ _ 1 1 1")},
-			[]sample{
-				{`{holder="nobody",application_name="nobody",color="red"}`, 0},
-				{`{holder="several sessions",application_name="several sessions",color="red"}`, 0},
-				{`{holder="holder does not lead",application_name="holder does not lead",color="red"}`, 0},
-				{`{holder="unknown",application_name="unknown",color="#8e8e8e"}`, 0},
-				{`{holder="r2",application_name="api/r2",color="green"}`, 0},
-				{`{holder="r1",application_name="api/r1",color="blue"}`, 120},
-			},
-		},
 
 		{
 			"a leader for four fifths of the time", "deployment.json: One leader, last 30 days: A",
@@ -253,41 +240,19 @@ func TestPanelsInUnusualStates(t *testing.T) {
 		},
 
 		{
-			"terms", "deployment.json: In this time range: A",
+			"terms", "deployment.json: In this time range: New terms",
 			[]series{terms("5 5 6 7 7")},
-			[]sample{{`{deployment="demo"}`, 2}},
+			[]sample{{`{deployment="demo",election="default"}`, 2}},
 		},
 		{
-			"terms across a restart", "deployment.json: In this time range: A",
+			"terms across a restart", "deployment.json: In this time range: New terms",
 			[]series{terms("5 6 1 1 2")},
-			[]sample{{`{deployment="demo"}`, 2}},
+			[]sample{{`{deployment="demo",election="default"}`, 2}},
 		},
-		{"terms by two exporters", "deployment.json: In this time range: A", []series{terms("5 5 6 7 7"), {
+		{"terms by two exporters", "deployment.json: In this time range: New terms", []series{terms("5 5 6 7 7"), {
 			`leader_lock_terms_total{deployment="demo",instance="y",target="t",datname="d",lock="background-leader"}`,
 			"1 1 2 3 3",
-		}}, []sample{{`{deployment="demo"}`, 2}}},
-
-		{
-			"no alert fires", "deployment.json: Firing alerts: A",
-			[]series{{exporterUp, "1x4"}},
-			[]sample{{`{deployment="demo"}`, 0}},
-		},
-		{
-			"an alert fires", "deployment.json: Firing alerts: A",
-			[]series{{exporterUp, "1x4"}, alert},
-			[]sample{{`{deployment="demo"}`, 1}},
-		},
-		{"no data about alerts", "deployment.json: Firing alerts: A", nil, nil},
-		{
-			"no alert in the list", "deployment.json: Alerts: A",
-			[]series{claim("a", "1x4")},
-			[]sample{{`{deployment="demo",alertname="none"}`, 0}},
-		},
-		{
-			"an alert in the list", "deployment.json: Alerts: A",
-			[]series{claim("a", "1x4"), alert},
-			[]sample{{`{deployment="demo",alertname="BackgroundLeaderMissing"}`, 1}},
-		},
+		}}, []sample{{`{deployment="demo",election="default"}`, 2}}},
 
 		{
 			"a pass on the leader", "deployment.json: Running loops by role: B",

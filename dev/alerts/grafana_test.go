@@ -25,12 +25,15 @@ func TestGrafanaTypesAcceptTheRules(t *testing.T) {
 		} `yaml:"groups"`
 	}
 	readRules(t, alerts.Params{Format: alerts.FormatGrafana, DataSourceUID: "prom"}, &file)
-	group, shipped := file.Groups[0], shippedRules(t)
+	group, shipped := file.Groups[0], append(shippedRules(t), shippedRule{"BackgroundLeaderQueryFailing"})
 	if group.Interval != "20s" || len(group.Rules) != len(shipped) {
 		t.Errorf("interval %s and %d rules, want 20s and %d", group.Interval, len(group.Rules), len(shipped))
 	}
 	for i, fields := range group.Rules {
 		fields["orgID"], fields["folderUID"], fields["ruleGroup"] = group.OrgID, group.Folder, group.Name
+		// A file spells this key differently than the API.
+		fields["missingSeriesEvalsToResolve"] = fields["missing_series_evals_to_resolve"]
+		delete(fields, "missing_series_evals_to_resolve")
 		encoded, err := json.Marshal(fields)
 		if err != nil {
 			t.Fatal(err)
@@ -43,6 +46,9 @@ func TestGrafanaTypesAcceptTheRules(t *testing.T) {
 		}
 		if err := rule.Validate(); err != nil {
 			t.Errorf("%s: %v", shipped[i].Alert, err)
+		}
+		if evals := rule.MissingSeriesEvalsToResolve; evals == nil || *evals != 1 {
+			t.Errorf("%s is resolved later than in Prometheus", rule.Title)
 		}
 		if rule.Title != shipped[i].Alert || *rule.Data[0].DatasourceUid != "prom" {
 			t.Errorf("rule %s of data source %s, want %s of prom", rule.Title, *rule.Data[0].DatasourceUid, shipped[i].Alert)

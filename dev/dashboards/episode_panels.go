@@ -33,8 +33,8 @@ func episodeLengthPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Length of gaps and overlaps", unit: units.Seconds, softMax: new(10.0),
 		queries: []query{
-			rangeQuery("gap {{election}}", orZero(longestGapInStep(), window)),
-			rangeQuery("overlap {{election}}", orZero(longestRecorded(overlaps, window), window)),
+			rangeQuery("gap {{election}}", orZero(longestGapInStep(), window)).in(orange),
+			rangeQuery("overlap {{election}}", orZero(longestRecorded(overlaps, window), window)).in(red),
 		},
 		description: "A peak marks the end of a gap or an overlap, and its height is the length. Both lines are 0 in " +
 			"normal operation. A line is missing if nothing measures it.",
@@ -71,11 +71,11 @@ func fleetEpisodesPanel() *dashboard.PanelBuilder {
 func episodeColumns() []column {
 	const window = "$__range"
 	return []column{
-		{title: "Gaps", query: orZero(numberOfGaps(), window), unit: units.NoUnit, states: problems(), width: 90},
+		{title: "Gaps", query: gapsInRange(), unit: units.NoUnit, states: problems(), width: 90},
 		secondsColumn("Longest gap", orZero(longestGapInRange(), window)),
 		secondsColumn("No leader for", orZero(leaderlessSeconds(), window)),
 		{
-			title: "Overlaps", query: orZero(recordedEpisodes(overlaps, window), window), unit: units.NoUnit,
+			title: "Overlaps", query: overlapsInRange(), unit: units.NoUnit,
 			states: problems(), width: 90,
 		},
 		secondsColumn("Longest overlap", orZero(longestRecorded(overlaps, window), window)),

@@ -54,6 +54,10 @@ or increase(%[1]s[$__range])`, counter)
 	return combine("max", "round("+acrossExporters(counted, counter)+")", recordedEpisodes(gaps, "$__range"))
 }
 
+func gapsInRange() string { return orZero(numberOfGaps(), "$__range") }
+
+func overlapsInRange() string { return orZero(recordedEpisodes(overlaps, "$__range"), "$__range") }
+
 func recordedEpisodes(kind, window string) string {
 	return maxByElection(fmt.Sprintf("sum_over_time(%s[%s])",
 		selectorWith("background_leader:new_episodes:count", kind), window))

@@ -30,7 +30,7 @@ func lastPollPanel() *dashboard.PanelBuilder {
 		title: "Time since last successful poll", unit: units.Seconds,
 		queries: []query{
 			rangeQuery("{{target}}", timeSince("leader_exporter_last_success_timestamp_seconds")),
-			rangeQuery("pg_locks, {{target}}", timeSince("leader_exporter_pg_locks_read_timestamp_seconds")),
+			rangeQuery("pg_locks, {{target}}", timeSince("leader_exporter_pg_locks_read_timestamp_seconds")).in(purple),
 		},
 		description: "How old the exporter's data is. In normal operation, this is at most one scrape interval plus one " +
 			"poll interval. The exporter reads pg_locks less often while it knows the holder. Numbers of waiters and locks " +
@@ -42,7 +42,7 @@ func pollPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Poll duration", unit: units.Seconds,
 		queries: []query{
-			rangeQuery("mean, {{target}}", pollDuration()), rangeQuery("99 %, {{target}}", pollQuantile("0.99")),
+			rangeQuery("mean, {{target}}", pollDuration()), rangeQuery("99 %, {{target}}", pollQuantile("0.99")).in(purple),
 		},
 		description: "How long polls take. While a poll reads pg_locks, other sessions may wait to acquire locks.",
 	}.lines()
@@ -67,7 +67,7 @@ func locksPanel() *dashboard.PanelBuilder {
 
 func failuresPanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Failed polls per minute", unit: units.Short, softMax: new(1.0),
+		title: "Failed polls per minute", unit: units.Short, softMax: new(1.0), color: red,
 		queries:     []query{rangeQuery("{{reason}}, {{target}}", pollFailures())},
 		description: "Failed polls per minute, by reason. 0 in normal operation.",
 	}.lines()

@@ -9,7 +9,7 @@ import (
 
 func deploymentsPanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Deployments", unit: units.Short, states: neutralCount(),
+		title: "Deployments", unit: exactCount, states: neutralCount(),
 		queries: []query{
 			instantQuery("deployments", allDeployments()),
 			instantQuery("with one leader", healthyDeployments()),
@@ -22,7 +22,7 @@ func deploymentsPanel() *dashboard.PanelBuilder {
 
 func unhealthyPanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Deployments without exactly one leader", unit: units.Short, states: countOf(red),
+		title: "Deployments without exactly one leader", unit: exactCount, states: countOf(red),
 		queries: []query{
 			instantQuery("no leader", deployments("<= 0 != -2")),
 			instantQuery("several leaders", deployments("> 1")),
@@ -35,10 +35,9 @@ func unhealthyPanel() *dashboard.PanelBuilder {
 }
 
 func fleetPanel() *dashboard.PanelBuilder {
-	const noLeader = "no leader, or unknown"
 	return panel{
 		title: "Who leads",
-		description: "One row per election of a deployment. New terms and the time without a lock holder are totals for " +
+		description: "One row per election of a deployment. Gaps, overlaps, new terms and free time are totals for " +
 			"the selected time range. \"Unknown\" means that Prometheus does not scrape the replicas or the exporter, or that " +
 			"the exporter cannot reach its server. \"Blocked\" means that the holder of the lock does not lead. " +
 			"Faults come first. Click a name to open the deployment's dashboard.",
@@ -51,22 +50,26 @@ func fleetPanel() *dashboard.PanelBuilder {
 		},
 		column{title: "Leaders", query: leaderState(), states: leaders(), width: 170},
 		column{title: "Lock", query: holderState(), states: lockState(), width: 80},
+		column{title: "Standbys", query: standbys(), states: reserve(), width: 90},
+		column{title: "Gaps", query: gapsInRange(), states: problems(), width: 85},
+		column{title: "Overlaps", query: overlapsInRange(), states: problems(), width: 85},
+		column{title: "Overdue", query: numberOfOverdueLoops(), states: problems(), width: 85},
+		column{title: "Exporter", query: serverUp(), states: upState(), width: 85},
+		column{title: "Firing alerts", query: numberOfFiringAlerts(), states: problems(), width: 110},
 		column{title: "Holder", hidden: true, query: currentHolder()}, // for the label holder
 		column{
 			title: "Leader since",
 			query: "1000 * " + maxByElection(ifLeading(lockSelector("leader_lock_term_start_timestamp_seconds"))),
-			unit:  units.DateTimeFromNow, missing: noLeader, width: 130,
+			unit:  units.DateTimeFromNow, width: 130,
 		},
 		column{
 			title: "Heartbeat age", query: maxByElection(lockSelector("leader_lock_holder_heartbeat_age_seconds")),
-			unit: units.Seconds, missing: noLeader, width: 120,
+			unit: units.Seconds, width: 120,
 		},
 		column{title: "New terms", query: termsInRange(), width: 95},
 		column{
 			title: "Lock free for", query: secondsInRange("leader_lock_unheld_seconds_total"), unit: units.Seconds, width: 105,
 		},
-		column{title: "Exporter", query: serverUp(), states: upState(), width: 85},
-		column{title: "Firing alerts", query: numberOfFiringAlerts(), states: problems(), width: 110},
 		column{title: "Order", hidden: true, sorts: true, query: rowOrder()},
 	).OverrideByName("Deployment", linkToDeployment())
 }

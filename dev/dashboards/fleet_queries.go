@@ -31,13 +31,21 @@ func knownDeployments() string {
 // recently also returns series that have ended. It looks back as far as the alert BackgroundLeaderMissing.
 func recently(metric string) string { return fmt.Sprintf("last_over_time(%s[6h])", selector(metric)) }
 
-// rowOrder is 0 for an election that is broken or has lost all replicas, 1 if its state is unknown, and 2 if it has one
-// leader. An election without replicas in a deployment that has some was only renamed.
+// vanished has a value for each election that has lost all replicas. One without replicas in a deployment that has some
+// was only renamed.
+func vanished() string {
+	return fmt.Sprintf("(%s unless on (deployment) %s)", maxByElection(recently("plexsphere_background_leader")), claims())
+}
+
+// rowOrder is 0 for an election that is broken or has vanished, 1 if its state is unknown or its deployment has another
+// fault, and 2 if all is well.
 func rowOrder() string {
-	return fmt.Sprintf(`2 * ((%s) == bool 1)
+	return fmt.Sprintf(`(%[1]s) == 1 and on (deployment) (%[2]s or %[3]s > 0 or %[4]s == 0)
 or
-0 * %s unless on (deployment) %s
+2 * ((%[1]s) == bool 1)
 or
-group by (deployment, election) (%s)`,
-		leaderState(), maxByElection(recently("plexsphere_background_leader")), claims(), currentHolder())
+0 * %[5]s
+or
+group by (deployment, election) (%[6]s)`,
+		leaderState(), firingAlerts(), numberOfOverdueLoops(), serverUp(), vanished(), currentHolder())
 }

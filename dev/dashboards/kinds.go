@@ -17,6 +17,18 @@ import (
 
 // stat shows the last values as large numbers.
 func (p panel) stat() *dashboard.PanelBuilder {
+	return p.newBuilder("stat").Options(p.statOptions()).Decimals(0)
+}
+
+// answers shows the name of each series in large letters: green for the value 1, red for 0, and otherwise grey.
+func (p panel) answers() *dashboard.PanelBuilder {
+	p.unit, p.states = units.NoUnit, []state{{0, "", red}, {1, "", green}}
+	options := p.statOptions()
+	options.TextMode, options.Orientation = common.BigValueTextModeName, common.VizOrientationHorizontal
+	return p.newBuilder("stat").Options(options)
+}
+
+func (p panel) statOptions() *stat.Options {
 	options := stat.NewOptions()
 	options.Orientation = common.VizOrientationAuto
 	options.GraphMode = common.BigValueGraphModeNone
@@ -31,7 +43,7 @@ func (p panel) stat() *dashboard.PanelBuilder {
 		options.Text = &common.VizTextDisplayOptions{TitleSize: new(14.0), ValueSize: new(24.0)}
 	}
 	options.ReduceOptions.Calcs = []string{"last"} // lastNotNull would show outdated values
-	return p.newBuilder("stat").Options(options).Decimals(0)
+	return options
 }
 
 // timeline shows the states of each series as a bar. In the colour mode "thresholds", Grafana would print the threshold
@@ -42,7 +54,7 @@ func (p panel) bars(hasLegend bool) *dashboard.PanelBuilder {
 	options := statetimeline.NewOptions()
 	options.ShowValue = common.VisibilityModeAuto
 	options.Legend.ShowLegend = hasLegend
-	options.PerPage = new(0.0) // no pager
+	options.PerPage = new(8.0)
 	options.Tooltip.Mode = common.TooltipDisplayModeSingle
 	return p.newBuilder("state-timeline").Options(options).ColorScheme(colorMode(dashboard.FieldColorModeIdFixed)).
 		Custom(statetimeline.FieldConfig{FillOpacity: new(uint32(80)), LineWidth: new(uint32(1))})
@@ -90,21 +102,22 @@ func (p panel) lines() *dashboard.PanelBuilder {
 // longer than the distance between two points. So an event usually appears in one column, rarely in two.
 func (p panel) heatmap() *dashboard.PanelBuilder {
 	options := heatmap.NewOptions()
+	options.Tooltip.Mode = common.TooltipDisplayModeSingle
 	options.YAxis.Unit = &p.unit
-	options.CellValues = &heatmap.CellValues{Unit: new(units.Short), Decimals: new(float32(0))}
+	options.CellValues = &heatmap.CellValues{Unit: new(exactCount), Decimals: new(float32(0))}
 	p.queries[0].format = prometheus.PromQueryFormatHeatmap
 	return p.newBuilder("heatmap").Options(options).Interval("1m")
 }
 
 // table shows one row per label set. The labels are the first columns.
 func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder {
-	p.unit = units.Short
+	p.unit = "string" // the labels: a name may look like a number
 	for _, c := range columns {
 		p.queries = append(p.queries, query{
 			expr: nameDefaultElection(c.query), instant: true, format: prometheus.PromQueryFormatTable,
 		})
 	}
-	b := p.newBuilder("table").Options(table.NewOptions()).Decimals(0).
+	b := p.newBuilder("table").Options(table.NewOptions()).
 		ColorScheme(colorMode(dashboard.FieldColorModeIdThresholds)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}})
 	order, names, hidden := map[string]int{}, map[string]string{}, map[string]bool{"Time": true}

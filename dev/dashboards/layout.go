@@ -25,6 +25,13 @@ func Files() (map[string][]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("dashboards: build %s: %w", name, err)
 		}
+		// The SDK's default hides links and switches in a menu.
+		for i := range built.Links {
+			built.Links[i].Placement = nil
+		}
+		for i := range built.Annotations.List {
+			built.Annotations.List[i].Placement = nil
+		}
 		content, err := json.MarshalIndent(built, "", "  ")
 		if err != nil {
 			return nil, fmt.Errorf("dashboards: write %s: %w", name, err)
@@ -39,8 +46,14 @@ func fleet() *dashboard.DashboardBuilder {
 	d := newDashboard(fleetUID, "Background leaders", "Who leads in each deployment, since when, and whether it works.").
 		WithVariable(datasourceVariable()).WithVariable(deploymentsVariable()).WithVariable(lockVariable())
 	return place(d, []row{
-		{1, "All deployments", 4, []placed{{10, deploymentsPanel()}, {14, unhealthyPanel()}}},
-		{4, "Each deployment", 12, []placed{{24, fleetPanel()}, {24, fleetEpisodesPanel()}}},
+		{1, "Now", []placed{
+			{2, 10, 4, deploymentsPanel()},
+			{3, 14, 4, unhealthyPanel()},
+			{7, 10, 4, overduePanel()},
+			{8, 14, 4, alertsNowPanel()},
+			{5, 24, 11, fleetPanel()},
+		}},
+		{4, "Gaps and overlaps in this time range", []placed{{6, 24, 12, fleetEpisodesPanel()}}},
 	})
 }
 
@@ -51,82 +64,92 @@ func deployment() *dashboard.DashboardBuilder {
 		WithVariable(datasourceVariable()).WithVariable(deploymentVariable()).WithVariable(lockVariable()).
 		WithVariable(checkIntervalVariable()).Annotation(newTerms()).Link(linkToFleet())
 	return place(d, []row{
-		{1, "Now", 4, []placed{
-			{8, leadersPanel()},
-			{8, objectivePanel()},
-			{8, alertsNowPanel()},
-			{24, termPanel()},
+		{1, "Now", []placed{
+			{40, 12, 5, leaderNamePanel()},
+			{2, 8, 5, leadersPanel()},
+			{41, 4, 5, standbysPanel()},
+			{42, 4, 5, episodeCountPanel("Gaps", gapsInRange())},
+			{43, 4, 5, episodeCountPanel("Overlaps", overlapsInRange())},
+			{44, 7, 5, overduePanel()},
+			{4, 9, 5, alertsNowPanel()},
+			{5, 24, 6, termPanel()},
 		}},
-		{6, "Who leads over time", 6, []placed{
-			{24, replicasPanel()},
-			{24, lockPanel()},
-			{12, claimsAndHoldersPanel()},
-			{12, heartbeatPanel()},
+		{6, "Who leads over time", []placed{
+			{8, 24, 7, lockPanel()},
+			{7, 24, 9, replicasPanel()},
+			{9, 12, 6, claimsAndHoldersPanel()},
+			{10, 12, 6, heartbeatPanel()},
 		}},
-		{32, "Gaps and overlaps in this time range", 6, []placed{
-			{6, measuredSharePanel()},
-			{6, unknownTimePanel()},
-			{12, episodeLengthPanel()},
-			{24, episodesPanel()},
-			{24, replicaTermsPanel()},
+		{32, "Gaps and overlaps in this time range", []placed{
+			{3, 5, 6, objectivePanel()},
+			{33, 5, 6, measuredSharePanel()},
+			{34, 4, 6, unknownTimePanel()},
+			{35, 10, 6, episodeLengthPanel()},
+			{36, 24, 6, episodesPanel()},
+			{37, 24, 6, replicaTermsPanel()},
 		}},
-		{11, "Lock and alerts", 4, []placed{
-			{24, sessionPanel()},
-			{24, alertsPanel()},
+		{11, "Lock and alerts", []placed{
+			{12, 24, 4, sessionPanel()},
+			{13, 24, 8, alertsPanel()},
 		}},
-		{14, "Leader changes", 7, []placed{
-			{6, rangePanel()},
-			{10, handoverPanel()},
-			{8, sharePanel()},
+		{14, "Leader changes", []placed{
+			{15, 10, 7, rangePanel()},
+			{16, 7, 7, handoverPanel()},
+			{17, 7, 7, sharePanel()},
 		}},
-		{18, "Loops", 8, []placed{
-			{12, passesPanel()},
-			{12, runningPassesPanel()},
-			{24, loopsPanel()},
+		{18, "Loops", []placed{
+			{19, 12, 8, passesPanel()},
+			{20, 12, 8, runningPassesPanel()},
+			{21, 24, 8, loopsPanel()},
+			{45, 24, 8, loopPassesPanel()},
 		}},
-		{40, "Passes in this time range", 8, []placed{
-			{24, loopPassesPanel()},
+		{22, "Workers", []placed{
+			{23, 24, 10, workersPanel()},
 		}},
-		{22, "Workers", 10, []placed{
-			{24, workersPanel()},
-		}},
-		{24, "Exporter", 6, []placed{
-			{10, upPanel()},
-			{4, serverPanel()},
-			{10, lastPollPanel()},
-			{6, pollPanel()},
-			{6, intervalPanel()},
-			{6, locksPanel()},
-			{6, failuresPanel()},
+		{24, "Exporter", []placed{
+			{25, 10, 6, upPanel()},
+			{26, 4, 6, serverPanel()},
+			{27, 10, 6, lastPollPanel()},
+			{28, 6, 6, pollPanel()},
+			{29, 6, 6, intervalPanel()},
+			{30, 6, 6, locksPanel()},
+			{31, 6, 6, failuresPanel()},
 		}},
 	})
 }
 
 // row is a title and its panels from left to right.
 type row struct {
-	id     uint32 // its panels get the following IDs; links to a panel contain its ID
+	id     uint32
 	title  string
-	height uint32
 	panels []placed
 }
 
-// placed is a panel with its width. A full row has width 24.
+// placed is a panel with its size. A full row has width 24.
 type placed struct {
-	width uint32
-	panel *dashboard.PanelBuilder
+	id            uint32 // never changes, because links to the panel contain it
+	width, height uint32
+	panel         *dashboard.PanelBuilder
 }
 
-// place adds the rows to the dashboard. The builder computes the positions.
+// place adds the rows to the dashboard, and collapses all but the first. The builder computes the positions.
 func place(d *dashboard.DashboardBuilder, rows []row) *dashboard.DashboardBuilder {
-	for _, r := range rows {
-		id := r.id
-		d.WithRow(dashboard.NewRowBuilder(r.title).Id(id))
+	d.WithRow(dashboard.NewRowBuilder(rows[0].title).Id(rows[0].id))
+	for _, p := range rows[0].panels {
+		d.WithPanel(p.builder())
+	}
+	for _, r := range rows[1:] {
+		collapsed := dashboard.NewRowBuilder(r.title).Id(r.id).Collapsed(true)
 		for _, p := range r.panels {
-			id++
-			d.WithPanel(p.panel.Id(id).Span(p.width).Height(r.height))
+			collapsed.WithPanel(p.builder())
 		}
+		d.WithRow(collapsed)
 	}
 	return d
+}
+
+func (p placed) builder() *dashboard.PanelBuilder {
+	return p.panel.Id(p.id).Span(p.width).Height(p.height)
 }
 
 // newDashboard returns a dashboard without panels.

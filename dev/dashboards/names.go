@@ -10,6 +10,13 @@ import (
 // replicas is 1 for each replica that claims to lead, else 0.
 func replicas() string { return byReplica(selector("plexsphere_background_leader")) }
 
+// relevantReplicas omits replicas that are gone and did not lead in the time range. Each rollout leaves some behind.
+func relevantReplicas() string {
+	gauge := selector("plexsphere_background_leader")
+	return fmt.Sprintf("%s\nand\n%s", replicas(),
+		byReplica(fmt.Sprintf("max_over_time(%[1]s[$__range] @ end()) == 1 or %[1]s @ end()", gauge)))
+}
+
 // byReplica aggregates by the label replica, which has the value of the label pod. Without one, it has the address that
 // Prometheus scrapes.
 func byReplica(series string) string {
@@ -75,10 +82,9 @@ func unknownHolder() string {
 }
 
 // holderColors returns one series for each value of the label holder in the time range, with its color in the label
-// color. The first holder gets the first color, the next one the second, and so on. The ninth and later holders share
-// one.
+// color. The eight newest holders have a color each, and older ones share one.
 func holderColors() string {
-	since := fmt.Sprintf("min by (application_name) (min_over_time(timestamp(%s)[$__range:$__interval]))",
+	seen := fmt.Sprintf("max by (application_name) (max_over_time(timestamp(%s)[$__range:$__interval]))",
 		lockSelector("leader_lock_holder_info"))
 	var colors []string
 	for _, s := range []state{{0, nobody, red}, {0, severalSessions, red}, {0, notLeading, red}, {0, unknown, grey}} {
@@ -86,11 +92,11 @@ func holderColors() string {
 		colors = append(colors, colored(name, s.color))
 	}
 	for i, color := range []string{
-		green, blue, "purple", "yellow", orange, "super-light-green", "super-light-blue", "super-light-purple",
+		green, blue, purple, yellow, orange, "super-light-green", "super-light-blue", "super-light-purple",
 	} {
-		colors = append(colors, colored(fmt.Sprintf("bottomk(%d, %s)", i+1, since), color))
+		colors = append(colors, colored(fmt.Sprintf("topk(%d, %s)", i+1, seen), color))
 	}
-	colors = append(colors, colored(since, "dark-purple"))
+	colors = append(colors, colored(seen, "dark-purple"))
 	return named(strings.Join(colors, "\nor on (application_name)\n"))
 }
 

@@ -1,23 +1,27 @@
 package dashboards
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/grafana/grafana-foundation-sdk/go/common"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
-	"github.com/grafana/grafana-foundation-sdk/go/units"
 )
 
 // unknown is shown for missing values.
 const unknown = "unknown"
+
+// exactCount is the unit of counts. The unit "short" would show 1499 as 1 K.
+const exactCount = "locale"
 
 // panel has the settings that all kinds of panels share.
 type panel struct {
 	title, description string
 	unit               string
 	queries            []query
-	states             []state  // if empty, each series has its own colour
+	states             []state
+	color              string   // without states, each series has a shade of it; empty means blue
 	missing            string   // text for a missing value; empty means unknown
 	hasGaps            bool     // a timeline shows nothing for missing values
 	softMax            *float64 // the axis ends here or higher; for lines that are 0 in normal operation
@@ -37,12 +41,20 @@ func (p panel) newBuilder(kind string) *dashboard.PanelBuilder {
 		Unit(p.unit).NoValue(p.missing)
 	for i, q := range p.queries {
 		b.WithTarget(target(refID(i), q))
+		if q.color != "" {
+			b.OverrideByQuery(refID(i), fixedColor(q.color))
+		}
 	}
 	if p.states == nil {
-		return b.ColorScheme(colorMode(dashboard.FieldColorModeIdPaletteClassic))
+		return b.ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdShades).
+			FixedColor(cmp.Or(p.color, blue)))
 	}
 	b.Mappings(mappings(p.states, p.missing, !p.hasGaps)).Thresholds(thresholds(p.states))
 	return b.ColorScheme(colorMode(dashboard.FieldColorModeIdThresholds))
+}
+
+func fixedColor(color string) []dashboard.DynamicConfigValue {
+	return []dashboard.DynamicConfigValue{{Id: "color", Value: map[string]any{"mode": "fixed", "fixedColor": color}}}
 }
 
 func refID(i int) string { return string(rune('A' + i)) }
@@ -94,7 +106,7 @@ func (c column) override() []dashboard.DynamicConfigValue {
 		c.missing = unknown
 	}
 	if c.unit == "" {
-		c.unit = units.Short
+		c.unit = exactCount
 	}
 	settings := []dashboard.DynamicConfigValue{
 		{Id: "unit", Value: c.unit},

@@ -23,25 +23,17 @@ func objectivePanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "One leader, last 30 days", unit: units.PercentUnit, states: neutralCount(),
 		queries: []query{instantQuery("{{deployment}} {{election}}", shareOfTimeWithOneLeader())},
-		description: "Share of the last 30 days in which exactly one replica claimed to lead. The value is unknown if " +
+		description: "Share of the time in which exactly one replica claimed to lead. It covers only as much of the " +
+			"30 days as Prometheus keeps. The value is unknown if " +
 			"Prometheus does not have the rules of this project, which record it. It misses short gaps and overlaps: see " +
 			"\"Time with one leader\".",
 	}.stat().Decimals(2)
 }
 
-func alertsNowPanel() *dashboard.PanelBuilder {
-	return panel{
-		title: "Firing alerts", unit: units.NoUnit, states: countOf(red),
-		queries:     []query{instantQuery("{{deployment}}", numberOfFiringAlerts())},
-		description: "How many of this project's alerts fire. This is also 0 if Prometheus does not have the alert rules.",
-	}.stat()
-}
-
 func termPanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Current term", missing: "the lock is free, or its holder is unknown",
-		description: "Which session holds the lock, and since when, according to pg_locks. Without a row, the lock is free " +
-			"or its holder is unknown. The panel \"Exporter\" below shows which is the case.",
+		title:       "Current term",
+		description: "Which session holds the lock, and since when, according to pg_locks. Faults come first.",
 	}.table(
 		[]label{
 			{"holder", "Holder", 0},
@@ -55,10 +47,11 @@ func termPanel() *dashboard.PanelBuilder {
 		},
 		column{title: "Since", query: term(", client_addr"), unit: units.DatetimeISO, width: 170},
 		column{title: "Waiting", query: perLock("leader_lock_waiters"), width: 80},
-		column{title: "Leads", query: verdict(), states: leadsState(), width: 70},
+		column{title: "Leads", query: verdict(), states: leadsState(), sorts: true, width: 85},
 		column{
 			title: "Term age", query: perLock("leader_lock_term_age_seconds"), unit: units.Seconds, decimals: 1, width: 110,
 		},
+		column{title: "Name", hidden: true, query: currentHolder()}, // for the label holder
 	)
 }
 
@@ -89,7 +82,7 @@ func sessionPanel() *dashboard.PanelBuilder {
 func replicasPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Who leads", unit: units.NoUnit, states: replicaRole(),
-		queries: []query{rangeQuery("{{replica}} {{election}}", replicas())},
+		queries: []query{rangeQuery("{{replica}} {{election}}", relevantReplicas())},
 		description: "Which replica claims to lead. Exactly one bar of each election should be green at any time. Two " +
 			"green bars for more than two check intervals are an error. \"Unknown\" means that Prometheus does not scrape the " +
 			"replica.",
@@ -101,7 +94,7 @@ func lockPanel() *dashboard.PanelBuilder {
 		title: "Who holds the lock", unit: "string",
 		queries: []query{rangeQuery("{{holder}}", holderInStep()), instantQuery("{{holder}}", holderColors())},
 		description: "Which session holds the lock according to pg_locks, with one row per election and one colour per " +
-			"session. Compare it with the panel above. It is red if nobody or several sessions hold the lock, or if the " +
+			"session. Compare it with the panel below. It is red if nobody or several sessions hold the lock, or if the " +
 			"holder does not lead. It is grey if the exporter does not know. " +
 			"A short fault colours a whole step of the time axis.",
 	}.names("holder")
@@ -111,18 +104,18 @@ func claimsAndHoldersPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Leaders and lock holders", unit: units.Short, softMax: new(1.0),
 		queries: []query{
-			rangeQuery("replicas that claim to lead {{election}}", worstInStep(claims())),
+			rangeQuery("replicas that claim to lead {{election}}", worstInStep(claims())).in(blue),
 			rangeQuery("sessions that hold the lock {{election}}",
-				worstInStep(maxByElection(lockSelector("leader_lock_holders")))),
+				worstInStep(maxByElection(lockSelector("leader_lock_holders")))).in(purple),
 			rangeQuery("replicas that wait for earlier transactions {{election}}",
-				maxByElection(highestInStep(selector("plexsphere_background_leader_waiting")))),
+				maxByElection(highestInStep(selector("plexsphere_background_leader_waiting")))).in(yellow),
 			rangeQuery("refused transactions {{election}}",
 				fmt.Sprintf("sum by (deployment, election) (increase(%s[$__rate_interval]))",
-					selector("plexsphere_background_leader_refused_transactions_total"))),
+					selector("plexsphere_background_leader_refused_transactions_total"))).in(red),
 			rangeQuery("failed attempts of standby replicas {{election}}",
 				fmt.Sprintf("sum by (deployment, election) (increase(%s[$__rate_interval]))",
-					selector("plexsphere_background_leader_failed_attempts_total"))),
-			rangeQuery("holders that lead {{election}}", worstInStep(holderLeads())),
+					selector("plexsphere_background_leader_failed_attempts_total"))).in(orange),
+			rangeQuery("holders that lead {{election}}", worstInStep(holderLeads())).in(green),
 		},
 		description: "The first two lines and the last are 1, except during a handover. The others are 0. " +
 			"A new leader waits until the guarded transactions of the old one have ended. PostgreSQL refuses those that " +
@@ -135,7 +128,7 @@ func heartbeatPanel() *dashboard.PanelBuilder {
 		title: "Heartbeat age", unit: units.Seconds,
 		queries: []query{
 			rangeQuery("{{target}} {{datname}} {{election}}", perLock("leader_lock_holder_heartbeat_age_seconds")),
-			rangeQuery("the server ends the session", "vector(4 * ${check_interval})"),
+			rangeQuery("the server ends the session", "vector(4 * ${check_interval})").in(red),
 		},
 		description: "Time since the last statement of the lock holder. In normal operation, this is at most one check " +
 			"interval. After four, the server ends the session. Select the replicas' check interval above. The line is " +
@@ -145,17 +138,16 @@ func heartbeatPanel() *dashboard.PanelBuilder {
 
 func rangePanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "In this time range", unit: units.Short, states: neutralCount(),
-		queries: []query{
-			instantQuery("new terms {{election}}", termsInRange()),
-			instantQuery("seconds without a holder {{election}}", secondsInRange("leader_lock_unheld_seconds_total")),
-			instantQuery("seconds with several holders {{election}}",
-				secondsInRange("leader_lock_multiple_holders_seconds_total")),
-		},
+		title: "In this time range",
 		description: "The exporter counts these at each poll, so they include changes between two scrapes. They do not " +
 			"include the time in which it could not reach the server. When the exporter starts, it counts the current term as " +
 			"new.",
-	}.stat()
+	}.table(
+		[]label{{"election", "Election", 0}, {"deployment", "", 0}},
+		column{title: "New terms", query: termsInRange(), width: 95},
+		secondsColumn("No holder", secondsInRange("leader_lock_unheld_seconds_total")),
+		secondsColumn("Several holders", secondsInRange("leader_lock_multiple_holders_seconds_total")),
+	)
 }
 
 func handoverPanel() *dashboard.PanelBuilder {
@@ -170,8 +162,8 @@ func sharePanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Time without exactly one holder", unit: units.PercentUnit, softMax: new(0.1),
 		queries: []query{
-			rangeQuery("no holder {{election}}", share("leader_lock_unheld_seconds_total")),
-			rangeQuery("several holders {{election}}", share("leader_lock_multiple_holders_seconds_total")),
+			rangeQuery("no holder {{election}}", share("leader_lock_unheld_seconds_total")).in(orange),
+			rangeQuery("several holders {{election}}", share("leader_lock_multiple_holders_seconds_total")).in(red),
 		},
 		description: "Share of the time in which the lock had no holder or several. Both lines are 0 except during a " +
 			"handover. Time in which the exporter could not reach the server counts as neither.",
@@ -182,7 +174,7 @@ func alertsPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Alerts", unit: units.NoUnit, states: alertState(), hasGaps: true,
 		queries: []query{rangeQuery("{{alertname}}", alertsByName())},
-		description: "Which of this project's alerts fired, and when. The bar \"none\" means that no alert fired, or that " +
-			"Prometheus does not have the alert rules.",
+		description: "Which of this project's alerts fired, and when. The bar \"none\" means that no alert fired. It " +
+			"is missing if Prometheus does not have the rules.",
 	}.timeline()
 }

@@ -11,12 +11,19 @@ type query struct {
 	expr    string
 	legend  string // the name of each series; may contain {{label}}
 	instant bool   // an instant query for the end of the time range
+	color   string // of its lines; empty means the colour of the panel
 	format  prometheus.PromQueryFormat
 }
 
 // rangeQuery returns a query for the whole time range.
 func rangeQuery(legend, expr string) query {
 	return query{expr: expr, legend: legend, format: prometheus.PromQueryFormatTimeSeries}
+}
+
+// in returns the query with lines of this colour.
+func (q query) in(color string) query {
+	q.color = color
+	return q
 }
 
 // instantQuery returns a query for the end of the time range.
@@ -161,28 +168,21 @@ func share(metric string) string {
 	return maxByElection(fmt.Sprintf("rate(%s[$__rate_interval])", lockSelector(metric)))
 }
 
-// handovers is the number of handovers by duration. Each handover counts once even if two exporters watch the lock.
-// increase() extrapolates, so the result is rounded.
-func handovers() string {
-	return fmt.Sprintf("sum by (le) (max by (%s, le) (round(increase(%s[$__rate_interval]))))",
-		lockLabels, lockSelector("leader_lock_handover_duration_seconds_bucket"))
-}
-
 // firingAlerts selects the firing alerts of this project.
 func firingAlerts() string {
 	return selectorWith("ALERTS", `alertstate="firing",alertname=~"Background(Leader|Loop|Worker).+|LeaderExporter.+"`)
 }
 
-// isScraped returns a value if Prometheus scrapes replicas or an exporter of the deployment. Other queries use it to
-// return 0 instead of no data.
-func isScraped() string {
-	return fmt.Sprintf("(count by (deployment) (%s) or count by (deployment) (%s))", selector("leader_lock_up"),
-		selector("plexsphere_background_leader"))
+// hasRules has a value if Prometheus evaluates the rules for the deployment. Only then is it good news that no alert
+// fires. Which series the rules record depends on what is scraped, and on planned downtime.
+func hasRules() string {
+	return fmt.Sprintf("count by (deployment) (%s or %s or %s)", selector("background_leader:exactly_one:bool"),
+		selector("background_leader:term_age:seconds"), selector("background_leader:unled:replicas"))
 }
 
 func numberOfFiringAlerts() string {
 	return fmt.Sprintf("count by (deployment) (max by (deployment, alertname) (%s)) or 0 * %s", firingAlerts(),
-		isScraped())
+		hasRules())
 }
 
 // alertsByName returns the alerts that fired in a step. Without any, it returns a series "none" with the value 0.
@@ -190,7 +190,7 @@ func alertsByName() string {
 	return fmt.Sprintf(`max by (deployment, alertname) (%[1]s)
 or
 label_replace(0 * %[2]s unless on (deployment) %[1]s, "alertname", "none", "", "")`,
-		highestInStep(firingAlerts()), isScraped())
+		highestInStep(firingAlerts()), hasRules())
 }
 
 // maxByTarget aggregates by the watched server.
@@ -198,17 +198,6 @@ func maxByTarget(expr string) string { return fmt.Sprintf("max by (deployment, t
 
 // timeSince returns the time since a timestamp that the exporter has for each server.
 func timeSince(timestamp string) string { return "time() - " + maxByTarget(selector(timestamp)) }
-
-// pollDuration is the mean duration of the polls. If two exporters watch the same server, it is that of the slower one.
-func pollDuration() string {
-	return maxByTarget(fmt.Sprintf("rate(%s[$__rate_interval]) / rate(%s[$__rate_interval])",
-		selector("leader_exporter_poll_duration_seconds_sum"), selector("leader_exporter_poll_duration_seconds_count")))
-}
-
-func pollQuantile(quantile string) string {
-	return fmt.Sprintf("histogram_quantile(%s, max by (deployment, target, le) (rate(%s[$__rate_interval])))",
-		quantile, selector("leader_exporter_poll_duration_seconds_bucket"))
-}
 
 func pollFailures() string {
 	return fmt.Sprintf("60 * max by (deployment, target, reason) (rate(%s[$__rate_interval]))",

@@ -12,6 +12,8 @@ const (
 	green  = "green"
 	blue   = "blue"
 	orange = "orange"
+	yellow = "yellow"
+	purple = "purple"
 	grey   = "#8e8e8e" // for unknown values; Grafana has no name for grey
 	plain  = "text"    // the colour of text
 )
@@ -71,6 +73,9 @@ func foreignState() []state {
 
 // countOf is for large numbers that should be 0.
 func countOf(color string) []state { return []state{{0, "", green}, {1, "", color}} }
+
+// reserve is for numbers that should not be 0.
+func reserve() []state { return []state{{0, "", orange}, {1, "", green}} }
 
 // problems is for table columns that should be 0.
 func problems() []state { return []state{{0, "", plain}, {1, "", red}} }

@@ -34,9 +34,9 @@ func deploymentsVariable() *dashboard.QueryVariableBuilder {
 }
 
 func lockVariable() *dashboard.QueryVariableBuilder {
-	return labelValues("lock",
-		selector("leader_lock_terms_total")).Label("Lock").Multi(false).IncludeAll(false).Current(option(defaultLock,
-		defaultLock)).
+	// No matcher: with the series endpoint, Grafana rewrites its quotes, which breaks escaped names.
+	return labelValues("lock", "leader_lock_terms_total").Label("Lock").Multi(false).IncludeAll(false).
+		Current(option(defaultLock, defaultLock)).
 		Description("Name of the leader lock in the exporter's configuration.")
 }
 

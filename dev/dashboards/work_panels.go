@@ -13,7 +13,8 @@ func passesPanel() *dashboard.PanelBuilder {
 		queries: []query{rangeQuery("{{result}}", passRate())},
 		description: "Passes per minute of all loops on all replicas. \"error\" and \"panic\" are failures. \"lost\" means " +
 			"that the replica lost leadership or stopped during the pass. Standbys run no passes.",
-	}.lines()
+	}.lines().OverrideByName("ok", fixedColor(green)).OverrideByName("lost", fixedColor(yellow)).
+		OverrideByName("error", fixedColor(red)).OverrideByName("panic", fixedColor("dark-red"))
 }
 
 func runningPassesPanel() *dashboard.PanelBuilder {
@@ -21,7 +22,7 @@ func runningPassesPanel() *dashboard.PanelBuilder {
 		title: "Running loops by role", unit: units.Short, softMax: new(1.0),
 		queries: []query{
 			rangeQuery("on the leader", runningPassesWhere(leads())),
-			rangeQuery("on standbys", runningPassesWhere("1 - "+leads())),
+			rangeQuery("on standbys", runningPassesWhere("1 - "+leads())).in(red),
 		},
 		description: "Number of loops that were running a pass at the time of the scrape, including self-paced loops. It " +
 			"is 0 on standbys, except while a replica boots or has just lost leadership.",
@@ -61,6 +62,7 @@ func loopPassesPanel() *dashboard.PanelBuilder {
 		column{title: "Median", query: passDuration("0.5"), unit: units.Seconds, missing: noPasses, width: 85},
 		column{title: "95 %", query: passDuration("0.95"), unit: units.Seconds, missing: noPasses, width: 85},
 		column{title: "Time limit", query: loopSetting("timeout"), unit: units.Seconds, missing: "none", width: 105},
+		column{title: "Order", hidden: true, sorts: true, query: failuresFirst()},
 	)
 }
 

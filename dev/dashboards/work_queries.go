@@ -21,11 +21,9 @@ func passesInRange(results string) string {
 	return fmt.Sprintf("round(sum by (loop) (%s))", ticks("increase", "$__range", results))
 }
 
-// passDuration is a quantile of the duration of the passes. It is NaN if there was none.
-func passDuration(quantile string) string {
-	return fmt.Sprintf("histogram_quantile(%s, sum by (loop, le) ("+
-		"max by (deployment, instance, loop, le) (increase(%s[$__range]))))",
-		quantile, selector("plexsphere_background_loop_tick_duration_seconds_bucket"))
+// failuresFirst is lower for a loop with more failures.
+func failuresFirst() string {
+	return fmt.Sprintf("-%s or 0 * %s", passesInRange("error|panic"), runningPasses())
 }
 
 // lastSuccess is the time since the last successful pass of each loop. A replica that is gone counts if it was

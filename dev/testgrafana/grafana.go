@@ -79,6 +79,10 @@ func (g *grafana) addBoard(ctx context.Context, file, source string) (dashboard,
 	if err := json.Unmarshal(text, &content); err != nil {
 		return dashboard{}, fmt.Errorf("%s: %w", file, err)
 	}
+	expandRows(content)
+	if text, err = json.Marshal(content); err != nil {
+		return dashboard{}, fmt.Errorf("%s: %w", file, err)
+	}
 	var board struct {
 		UID, Title string
 		Panels     []panel
@@ -104,6 +108,21 @@ func (g *grafana) addBoard(ctx context.Context, file, source string) (dashboard,
 		return dashboard{}, fmt.Errorf("%s has no panel", file)
 	}
 	return d, nil
+}
+
+// expandRows opens the collapsed rows of a dashboard, because Grafana does not load their panels.
+func expandRows(content map[string]any) {
+	var expanded []any
+	panels, _ := content["panels"].([]any)
+	for _, p := range panels {
+		expanded = append(expanded, p)
+		row, _ := p.(map[string]any)
+		if hidden, ok := row["panels"].([]any); ok {
+			expanded = append(expanded, hidden...)
+			row["collapsed"], row["panels"] = false, []any{}
+		}
+	}
+	content["panels"] = expanded
 }
 
 // session logs in like a browser and returns the cookies.

@@ -109,7 +109,7 @@ func root(t *testing.T) string {
 		"dashboards/fleet.json": `{"uid": "plexsphere-f", "title": "Fleet", "panels": [
 			{"id": 1, "type": "table", "title": "One", "targets": [{}]}]}`,
 		"dashboards/deployment.json": `{"uid": "plexsphere-d", "title": "Deployment", "panels": [
-			{"id": 1, "type": "row"}, {"id": 2, "type": "state-timeline", "title": "Two", "targets": [{}]}]}`,
+			{"id": 1, "type": "row", "panels": [{"id": 2, "type": "state-timeline", "title": "Two", "targets": [{}]}]}]}`,
 		"grafana-plugin/dist/dashboards/leaders.json": `{"uid": "plexsphere-l", "title": "Leaders", "panels": [
 			{"id": 3, "type": "state-timeline", "title": "Three", "targets": [{}]}]}`,
 	} {

@@ -18,7 +18,8 @@ const colors = new Map([
 ]);
 
 // Grafana registers the properties of each panel type. These are the ones that decide about texts and colours.
-const properties = ['unit', 'noValue', 'mappings', 'thresholds', 'color', 'decimals', 'custom.cellOptions'].map((id) => ({
+const ids = ['unit', 'noValue', 'mappings', 'thresholds', 'color', 'decimals', 'custom.cellOptions'];
+const properties = ids.map((id) => ({
   id,
   path: id,
   process: (value) => value,
@@ -69,7 +70,9 @@ const inColor = (value, text = grafana.formattedValueToString(value)) => `${text
 const byField = (data, describe) =>
   Object.fromEntries(
     data.flatMap((frame) =>
-      frame.fields.slice(1).map((field) => [grafana.getFieldDisplayName(field, frame, data).trim(), describe(field, frame)])
+      frame.fields
+        .slice(1)
+        .map((field) => [grafana.getFieldDisplayName(field, frame, data).trim(), describe(field, frame)])
     )
   );
 

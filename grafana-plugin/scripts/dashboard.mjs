@@ -4,7 +4,7 @@ const filter = { targets: ['$target'], databases: ['$database'], locks: ['$lock'
 
 const query = (queryType, more = {}) => ({ refId: 'A', datasource, queryType, ...filter, ...more });
 
-const faultsFirst = { id: 'sortBy', options: { sort: [{ field: 'leads' }] } };
+const faultsFirst = { id: 'sortBy', options: { sort: [{ field: 'leads', desc: true }] } }; // Grafana: true < false
 const table = { custom: { filterable: true } };
 const override = (name, id, value) => ({ matcher: { id: 'byName', options: name }, properties: [{ id, value }] });
 // The columns of a table, each with its width in pixels. 0 means a share of the remaining width.

@@ -56,7 +56,7 @@ describe('LeaderDatasource', () => {
     const answer = firstValueFrom(datasource.query({ ...request(1), targets: [{ refId: 'A', live: true }] }));
     state.next(connects);
     await answer;
-    expect(send.mock.calls.map(([sent]) => sent.targets)).toEqual([[{ refId: 'A', live: connects }]]);
+    expect(send.mock.calls).toMatchObject([[{ targets: [{ refId: 'A', live: connects }] }]]);
   });
 
   it('keeps empty filters empty', () => {

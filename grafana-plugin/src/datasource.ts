@@ -87,15 +87,17 @@ export class LeaderDatasource extends DataSourceWithBackend<LeaderQuery> {
   /** valuesOf returns one name for each combination of the variables' values. */
   private valuesOf(name: string, scoped: ScopedVars): string[] {
     const lists: string[][] = [];
-    const [start, ...rest] = this.templates
+    const [start = '', ...rest] = this.templates
       .replace(name, scoped, (value: string | string[]) => {
         lists.push([value].flat());
         return '\0'; // no name contains it
       })
       .split('\0');
-    return lists
-      .reduce((names, values, i) => names.flatMap((text) => values.map((value) => text + value + rest[i])), [start])
-      .filter((text) => text !== '');
+    let names = [start];
+    for (const [i, values] of lists.entries()) {
+      names = names.flatMap((text) => values.map((value) => text + value + (rest[i] ?? '')));
+    }
+    return names.filter((text) => text !== '');
   }
 
   /** names returns the targets, databases or locks that match the filter. */

@@ -1,4 +1,5 @@
-# The Prometheus that scrapes the replicas and the exporter. Copy this file to /etc/grafana/provisioning/datasources.
+# The Prometheus that scrapes the replicas and the exporter. Only if Grafana has no such data source, copy this file to
+# /etc/grafana/provisioning/datasources/leader-exporter.yaml.
 apiVersion: 1
 datasources:
   - name: Prometheus

@@ -1,0 +1,78 @@
+package dashboards
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Queries of the first screen. An answer is a text in the label answer. Its value is 1 if it is good news, 0 if it is
+// bad, and -1 if it is unknown.
+
+func good(text, expr string) string { return answer(text, "1 + 0 * ("+expr+")") }
+
+func bad(text, expr string) string { return answer(text, "0 * abs("+expr+")") }
+
+func answer(text, expr string) string {
+	return fmt.Sprintf(`label_replace(%s, "answer", %q, "", "")`, expr, text)
+}
+
+func answerFrom(label, expr string) string {
+	return fmt.Sprintf(`label_replace(%s, "answer", "$1", %q, "(.*)")`, expr, label)
+}
+
+// orUnknown returns the first expression that has a result. Without any result, the panel would have no text.
+func orUnknown(exprs ...string) string {
+	return strings.Join(append(exprs, answer(unknown, "vector(-1)")), "\nor on ()\n")
+}
+
+// leaderName answers for each election, faults first. The label prefix introduces an election that has a name.
+func leaderName() string {
+	state := "(" + leaderState() + ")"
+	return fmt.Sprintf(`sort(label_replace(%s, "prefix", "$1: ", "election", "(.+)"))`, orUnknown(firstOf(
+		bad("several leaders", state+" > 1"),
+		bad("leader without the lock", state+" == -2"),
+		bad("no leader", state+" < 1"),
+		answerFrom("holder", holderName()),
+		answerFrom("replica", replicas()+" == 1"),
+		bad("no replica is scraped", vanished()),
+		answer(unknown, "0 * "+maxByElection(lockSelector("leader_lock_terms_total"))+" - 1"),
+	)))
+}
+
+// standbys counts the replicas that do not lead, and have not failed to ask for the lock lately. idelta covers long
+// scrape intervals.
+func standbys() string {
+	return fmt.Sprintf(`count by (deployment, election) (
+  %[1]s == 0
+  unless on (deployment, election, instance) (increase(%[2]s[2m]) > 0 or idelta(%[2]s[5m]) > 0)
+)
+or 0 * %[3]s`, claimsByReplica(), selector("plexsphere_background_leader_failed_attempts_total"), claims())
+}
+
+// lateness is the time since each loop was due, according to its leader. The recording rules also know of work that
+// each handover postpones, and of passes that run within their time limit. Those are not late.
+func lateness() string {
+	return fmt.Sprintf(`max by (deployment, loop) (
+  0 * (%s == 1 and on (deployment, instance, loop) %s)
+  or on (deployment, loop) (%s or time() - %s unless on (deployment, instance) %s == 0)
+)`, isRunning(), selector("background_leader:loop_within_limit:seconds"),
+		selector("background_leader:loop_late:seconds"), selector("plexsphere_background_loop_due_timestamp_seconds"),
+		leads())
+}
+
+// grace is how many seconds work may be late. The alert has the same default.
+const grace = "600"
+
+func numberOfOverdueLoops() string {
+	return fmt.Sprintf("sum by (deployment) (%s > bool %s)", lateness(), grace)
+}
+
+func overdueNames() string { return namesOrNone("loop", lateness()+" > "+grace, lateness()) }
+
+func alertNames() string { return namesOrNone("alertname", firingAlerts(), hasRules()) }
+
+// namesOrNone answers with the label of each fault. It says "none" only if the evidence has a result.
+func namesOrNone(label, faults, evidence string) string {
+	return orUnknown(
+		answerFrom(label, fmt.Sprintf("0 * count by (%s) (%s)", label, faults)), good("none", "count("+evidence+")"))
+}

@@ -1,0 +1,52 @@
+import { now, series } from './prometheus.mjs';
+
+const start = -1000;
+export const never = [Infinity, Infinity];
+export const always = [start, Infinity];
+export const until = (time) => [start, time];
+export const from = (time) => [time, Infinity];
+
+const within = ([begin, end], time) => begin <= time && time < end;
+
+/**
+ * deployment returns what Prometheus scrapes. terms says when each replica claims to lead, and holders when each
+ * session holds the lock. By default, replica a leads and all is well.
+ */
+export function deployment({ terms = { a: always, b: never, c: never }, holders = terms, ...rest } = {}) {
+  const { labels, scraped = always, database = always, due = now + 60 } = rest;
+  const metric = (name, more, value) =>
+    series(name, { deployment: 'prod', ...labels, ...more }, (t) => (within(scraped, t) ? value(t) : undefined));
+
+  const replicas = Object.entries(terms).flatMap(([instance, term]) => {
+    const own = (name, value, more) => metric(`plexsphere_background_${name}`, { instance, ...more }, value);
+    const lastTerm = (name, value) => own(name, (t) => (t >= term[0] ? value(t) : undefined), { ago: 0 });
+    return [
+      own('leader', (t) => within(term, t)),
+      own('leader_clock_timestamp_seconds', (t) => t),
+      own('leader_joined_timestamp_seconds', () => 2 * start),
+      own('leader_failed_attempts_total', (t) => Math.max(0, t - database[1]) / 5),
+      lastTerm('leader_term_start_timestamp_seconds', () => term[0]),
+      lastTerm('leader_term_end_timestamp_seconds', (t) => Math.min(t, term[1])),
+      own('loop_due_timestamp_seconds', (t) => (within(term, t) ? due : undefined), { loop: 'invoices' }),
+    ];
+  });
+
+  const target = { instance: 'exporter', target: 'db' };
+  const lock = { ...target, datname: 'app', lock: 'background-leader' };
+  const names = Object.keys(holders);
+  const holder = (t) => names.findLast((name) => within(holders[name], t));
+  const polled = (name, value, more) =>
+    metric(`leader_lock_${name}`, { ...lock, ...more }, (t) => (within(database, t) ? value(holder(t), t) : undefined));
+  return [
+    ...replicas,
+    metric('leader_lock_up', target, (t) => within(database, t)),
+    metric('leader_lock_terms_total', lock, (t) => names.filter((name) => holders[name][0] <= t).length),
+    polled('held', Boolean),
+    polled('holders', Boolean),
+    polled('waiters', () => 0),
+    polled('led', (name) => name !== undefined && name !== 'psql'),
+    polled('term_start_timestamp_seconds', (name) => name && holders[name][0]),
+    polled('term_age_seconds', (name, t) => name && t - holders[name][0]),
+    ...names.map((one) => polled('holder_info', (name) => name === one || undefined, { application_name: one })),
+  ];
+}

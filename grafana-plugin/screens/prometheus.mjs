@@ -1,0 +1,97 @@
+// Answers the queries of panels with Prometheus's engine and the shipped rules. promtool runs both in simulated time.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+import { display, grafana } from './display.mjs';
+
+/** The time range ends after this many seconds. */
+export const now = 600;
+const steps = Array.from({ length: now / 60 }, (_, i) => 60 * (i + 1));
+
+/** series returns one sample per 15 seconds. value is a number or a function of the time; undefined means no sample. */
+export function series(name, labels, value) {
+  const pairs = Object.entries(labels).map(([label, text]) => `${label}="${text}"`);
+  const at = typeof value === 'function' ? value : () => value;
+  const values = Array.from({ length: now / 15 + 1 }, (_, i) => at(15 * i));
+  return { series: `${name}{${pairs}}`, values: values.map((one) => (one === undefined ? 'stale' : +one)).join(' ') };
+}
+
+const variables = Object.entries({
+  '${deployment:regex}': '.*',
+  '${lock:regex}': 'background-leader',
+  '${check_interval}': 5,
+  $__range: `${now}s`,
+  $__interval: '1m',
+  $__rate_interval: '75s',
+  'end()': now,
+});
+
+// evaluate returns the samples of each target. promtool prints them, because its test expects none.
+function evaluate(targets, input, hasRules) {
+  const checks = targets.flatMap(({ expr, instant }, i) =>
+    (instant ? [now] : steps).map((time) => ({
+      expr: `# ${i} ${time}\n${variables.reduce((text, [name, value]) => text.replaceAll(name, value), expr)}`,
+      eval_time: `${time}s`,
+    }))
+  );
+  const folder = mkdtempSync(join(tmpdir(), 'screens-'));
+  const file = join(folder, 'test.yaml');
+  writeFileSync(
+    file,
+    JSON.stringify({
+      rule_files: hasRules ? [resolve('../deploy/prometheus/background-leader.rules.yaml')] : [],
+      evaluation_interval: '15s',
+      tests: [{ interval: '15s', input_series: input, promql_expr_test: checks }],
+    })
+  );
+  const { error, status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  rmSync(folder, { recursive: true });
+  assert.ifError(error);
+  const printed = stdout + stderr;
+  const results = [...printed.matchAll(/expr: "# (\d+) (\d+).*\n\s*exp: nil\n\s*got: (.*)/g)];
+  assert.ok(!printed.includes(' err: ') && (status === 0 || results.length > 0), printed);
+  const samples = new Map(targets.map((target) => [target, []]));
+  for (const [, i, time, got] of results) {
+    for (const [, key, value] of got.matchAll(/\{(.*?)\} ([^,]+)/g)) {
+      const labels = Object.fromEntries([...key.matchAll(/(\w+)="(.*?)"/g)].map((match) => match.slice(1)));
+      samples.get(targets[i]).push({ key, labels, time: 1000 * time, value: Number(value) });
+    }
+  }
+  return samples;
+}
+
+// framesOf imitates Grafana's data source for Prometheus, most of which runs in the server.
+function framesOf({ refId, format, legendFormat }, samples) {
+  const frame = (rows, columns, value) =>
+    grafana.createDataFrame({
+      refId,
+      fields: [
+        { name: 'Time', type: 'time', values: rows.map(({ time }) => time) },
+        ...columns.map((name) => ({ name, type: 'string', values: rows.map(({ labels }) => labels[name] ?? '') })),
+        { type: 'number', values: rows.map((row) => row.value), ...value },
+      ],
+    });
+  if (format === 'table') {
+    const columns = new Set(samples.flatMap(({ labels }) => Object.keys(labels)));
+    return frame(samples, [...columns], { name: `Value #${refId}` });
+  }
+  return [...new Map(samples.map(({ key, labels }) => [key, labels]))].map(([key, labels]) => {
+    const displayNameFromDS = legendFormat.replace(/\{\{(\w+)\}\}/g, (_, name) => labels[name] ?? '');
+    const rows = samples.filter((sample) => sample.key === key);
+    return frame(rows, [], { name: 'Value', labels, config: { displayNameFromDS } });
+  });
+}
+
+/** show returns for each list of panels what they display, by title. */
+export function show(lists, input, { hasRules = true } = {}) {
+  const targets = lists.flat().flatMap((panel) => panel.targets);
+  const samples = evaluate(targets, input, hasRules);
+  const entry = async (panel) => {
+    const frames = panel.targets.flatMap((target) => framesOf(target, samples.get(target)));
+    return [panel.title, await display(panel, frames)];
+  };
+  return Promise.all(lists.map(async (panels) => Object.fromEntries(await Promise.all(panels.map(entry)))));
+}

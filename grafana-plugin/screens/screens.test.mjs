@@ -1,0 +1,128 @@
+// What a person sees on the dashboards. pkg/plugin/screen_test.go has the states of the plugin's dashboard.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+
+import { dashboard } from '../scripts/dashboard.mjs';
+import { always, deployment, never } from './deployment.mjs';
+import { allPanels, display, firstScreen, grafana } from './display.mjs';
+import { series, show } from './prometheus.mjs';
+import { healthy, states } from './states.mjs';
+
+const read = (name) => JSON.parse(readFileSync(name, 'utf8'));
+const boards = [read('../dashboards/deployment.json'), read('../dashboards/fleet.json')];
+const cells = (rows, ...titles) => rows.map((row) => titles.map((title) => row[title]).join(', ')).join('; ');
+
+async function open(titles, input, hasRules = false) {
+  const [shown] = await show([allPanels(boards[0]).filter(({ title }) => titles.includes(title))], input, { hasRules });
+  return titles.map((title) => shown[title]);
+}
+
+for (const [name, { given, ...differences }] of Object.entries(states)) {
+  test(`first screens: ${name}`, async () => {
+    const [one, fleet] = await show(boards.map(firstScreen), deployment(given), given);
+    const rows = fleet['Who leads'];
+    const shown = {
+      ...one,
+      'Current term': cells(one['Current term'], 'Holder', 'Leads'),
+      'fleet: all, with one leader': fleet.Deployments,
+      'fleet: none, several, not scraped, no lock': fleet['Deployments without exactly one leader'],
+      'fleet: holder, leaders, lock, exporter': cells(rows, 'Lock holder', 'Leaders', 'Lock', 'Exporter'),
+      'fleet: gaps, overlaps, overdue, alerts': cells(rows, 'Gaps', 'Overlaps', 'Overdue', 'Firing alerts'),
+    };
+    assert.deepEqual(shown, { ...healthy, ...differences });
+    assert.deepEqual(
+      [cells(rows, 'Standbys'), fleet['Overdue work'], fleet['Firing alerts']],
+      [one.Standbys, one['Overdue work'], one['Firing alerts']]
+    );
+  });
+}
+
+test('either replicas or the exporter can name the leader', async () => {
+  const titles = ['Leader', 'Firing alerts'];
+  for (const [prefix, alerts] of Object.entries({ plexsphere_: 'LeaderExporterDown (red)', leader_: 'none (green)' })) {
+    const input = deployment().filter((one) => one.series.startsWith(prefix));
+    assert.deepEqual(await open(titles, input, true), ['a (green)', alerts]);
+  }
+  assert.deepEqual(await open(titles, []), ['unknown (grey)', 'unknown (grey)']);
+});
+
+test('a pass within its time limit is not overdue', async () => {
+  const loop = (name, value) =>
+    series(`plexsphere_background_loop_${name}`, { deployment: 'prod', instance: 'a', loop: 'invoices' }, value);
+  const input = [...deployment({ due: -10 }), loop('running', 1), loop('timeout_seconds', 3600)];
+  assert.deepEqual(await open(['Overdue work'], input, true), ['none (green)']);
+});
+
+test('broken deployments come first', async () => {
+  const input = [
+    ...deployment({ labels: { deployment: '1000' } }),
+    ...deployment({ labels: { deployment: 'late' }, due: -10 }),
+    ...deployment({ labels: { deployment: 'split' }, terms: { a: always, b: always } }),
+  ];
+  const [fleet] = await show([firstScreen(boards[1])], input, { hasRules: false });
+  assert.equal(cells(fleet['Who leads'], 'Deployment'), 'split; late; 1000');
+});
+
+test('an election without a leader comes first', async () => {
+  const input = [...deployment(), ...deployment({ labels: { election: 'mail' }, terms: { a: never } })];
+  const [leader, terms] = await open(['Leader', 'Current term'], input);
+  assert.deepEqual(leader.split(', ').sort(), ['a (green)', 'mail: no leader (red)']); // promtool sorts by labels
+  assert.equal(cells(terms, 'Election', 'Holder'), 'mail, nobody; default, a');
+});
+
+test('timelines survive rollouts', async () => {
+  const terms = Object.fromEntries([...'abcdefghij'].map((name, i) => [name, [60 * i, 60 * i + 61]]));
+  const gone = series('plexsphere_background_leader', { deployment: 'prod', instance: 'gone' }, (t) =>
+    t < 200 ? 0 : undefined
+  );
+  const [lock, replicas] = await open(['Who holds the lock', 'Who leads'], [
+    ...deployment({ terms: { ...terms, standby: never } }),
+    gone,
+  ]);
+  assert.deepEqual(lock.default.slice(-3), ['h (purple)', 'i (blue)', 'j (green)']);
+  assert.deepEqual(Object.keys(replicas), [...'abcdefghij', 'standby']);
+  assert.deepEqual(replicas.e, ['standby (blue)', 'leader (green)', 'standby (blue)']);
+});
+
+test('timelines show an outage in words', async () => {
+  const input = deployment({ terms: { a: [0, 100] }, database: [0, 500] });
+  const [lock, exporter, alerts] = await open(['Who holds the lock', 'Exporter', 'Alerts'], input, true);
+  assert.deepEqual(lock, { default: ['a (green)', 'nobody (red)', 'unknown (grey)'] });
+  assert.deepEqual(exporter, { db: ['up (green)', 'down (red)'] });
+  assert.deepEqual(alerts, { none: ['not firing (green)'], BackgroundLeaderMissing: ['firing (red)'] });
+});
+
+test('failures are not green, and numbers are not rounded away', async () => {
+  const counter = (name, labels, total) => series(name, { deployment: 'prod', ...labels }, (t) => (total * t) / 600);
+  const passes = (loop, result, total) => counter('plexsphere_background_loop_ticks_total', { loop, result }, total);
+  const [results, loops, polls, share, totals] = await open(
+    [
+      'Passes per minute',
+      'Passes of each loop',
+      'Failed polls per minute',
+      'Time without exactly one holder',
+      'In this time range',
+    ],
+    [
+      ...['ok', 'error', 'panic', 'lost'].flatMap((result) => [passes('a', result, 0), passes('b', result, 499)]),
+      counter('leader_exporter_poll_failures_total', { reason: 'auth', target: 'db' }, 1),
+      counter('leader_lock_unheld_seconds_total', { lock: 'background-leader' }, 89),
+      counter('leader_lock_terms_total', { lock: 'background-leader' }, 1499),
+    ]
+  );
+  assert.deepEqual(results, { ok: 'green', lost: 'yellow', error: 'red', panic: 'dark-red' });
+  assert.deepEqual([polls, share], [{ 'auth, db': 'red' }, { 'no holder': 'orange' }]);
+  assert.equal(cells(loops, 'Loop', 'Failed'), 'b, 998 (red); a, 0 (plain)');
+  assert.equal(cells(totals, 'New terms', 'No holder'), `${(1499).toLocaleString()}, 1.5 mins`);
+});
+
+test("the plugin's dashboard lists faults first, and gives each holder a colour", async () => {
+  const golden = (name) => read(`pkg/plugin/testdata/${name}.golden`).frames.map(grafana.dataFrameFromJSON);
+  const [leader, , timeline] = firstScreen(dashboard());
+  assert.match(await display(leader, golden('current')), /^([^(]+\((red|grey)\))+([^(]+\(green\))+$/);
+  const bars = new Set(Object.values(await display(timeline, golden('timeline'))).flat());
+  const colors = [...bars].map((bar) => bar.split(' ').at(-1)).filter((color) => !/red|grey/.test(color));
+  assert.ok(colors.length > 3);
+  assert.deepEqual([...new Set(colors)], colors);
+});
