@@ -196,3 +196,16 @@ func TestPanelsDoNotOverlap(t *testing.T) {
 		}
 	}
 }
+
+// "kubectl apply" repeats a ConfigMap in an annotation, which may have 256 KiB.
+func TestDashboardsFitIntoAnAnnotation(t *testing.T) {
+	for _, name := range files() {
+		content, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if quoted, err := json.Marshal(string(content)); err != nil || len(quoted) > 250<<10 {
+			t.Errorf("%s needs %d bytes: %v", name, len(quoted), err)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func Files() (map[string][]byte, error) {
 		for i := range built.Annotations.List {
 			built.Annotations.List[i].Placement = nil
 		}
-		content, err := json.MarshalIndent(built, "", "  ")
+		content, err := json.MarshalIndent(built, "", " ") // with more, "kubectl apply" refuses the ConfigMap
 		if err != nil {
 			return nil, fmt.Errorf("dashboards: write %s: %w", name, err)
 		}
