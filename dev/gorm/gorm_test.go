@@ -44,7 +44,7 @@ func TestOnlyTheLeaderCommits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer cancel()
+		t.Cleanup(cancel)
 		create := func(table string) error {
 			return db.Transaction(func(tx *gorm.DB) error {
 				return errors.Join(tx.Exec("CREATE TABLE "+table+" ()").Error, guardGORM(context.WithoutCancel(term), tx))
