@@ -32,6 +32,18 @@ func (e *Elector) WithDrain(stop context.Context, limit time.Duration) context.C
 	return ctx
 }
 
+// beginPass counts a call of Do. During a drain it returns false instead, unless the call is a part of another.
+func (e *Elector) beginPass(isPart bool) bool {
+	if !isPart && e.isDraining() {
+		return false
+	}
+	if e.passes.Add(1); !isPart && e.isDraining() { // a drain that began just now may have missed the count
+		e.passes.Add(-1)
+		return false
+	}
+	return true
+}
+
 // isDraining reports whether the replica only waits for running work before it stops.
 func (e *Elector) isDraining() bool {
 	for _, value := range e.drains.Range {

@@ -85,11 +85,10 @@ func (e *Elector) Do(ctx context.Context, fn func(context.Context) error) (bool,
 	if t == nil {
 		return false, nil
 	}
-	e.passes.Add(1) // first, so that a drain cannot miss this call
-	defer e.passes.Add(-1)
-	if e.isDraining() && termctx.From(ctx) != &t.pass {
+	if !e.beginPass(termctx.From(ctx) == &t.pass) {
 		return false, nil
 	}
+	defer e.passes.Add(-1)
 	termCtx, leave, ok := e.join(termctx.With(ctx, &t.pass), t)
 	if !ok {
 		return false, nil

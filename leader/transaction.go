@@ -28,7 +28,8 @@ type beginner = interface {
 // If another replica has taken over, BeginFunc rolls back and returns an error that wraps [ErrLeadershipLost]. This
 // also holds if this replica has not noticed it yet: PostgreSQL refuses the transaction. It refuses it too if db leads
 // to another server than the lock, as during a failover. BeginFunc then closes that connection. The next leader ends
-// the session of a transaction that is still in fn, and waits for one that is committing.
+// the session of a transaction that is still in fn, and waits for one that is committing. If db is no pool, the
+// error may then tell only of the ended session.
 //
 // The end of ctx does not cancel a commit. BeginFunc waits up to a second more, and then returns [ErrCommitUnknown].
 func BeginFunc(ctx context.Context, db interface {
