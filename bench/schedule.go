@@ -91,7 +91,7 @@ func measureSchedule(ctx context.Context, b *bench) error {
 		if replicas[i], err = startJobReplica(ctx, server.DSN("postgres")); err != nil {
 			return err
 		}
-		defer func() { stop(); replicas[i].close() }()
+		defer func() { stop(); replicas[i].close() }() //nolint:gocritic // both run until the end
 		if err := eventually(ctx, "a leader", replicas[0].config.Leader.IsLeader); err != nil {
 			return err
 		}
