@@ -152,14 +152,17 @@ func missing(t *testing.T) string {
 // panel returns the first query of a panel of the dashboard.
 func panel(t *testing.T, title string) string {
 	t.Helper()
-	var dashboard struct {
-		Panels []struct {
-			Title   string
-			Targets []struct{ Expr string }
-		}
+	type panel struct {
+		Title   string
+		Targets []struct{ Expr string }
+		Panels  []panel
 	}
+	var dashboard panel
 	if err := json.Unmarshal([]byte(read(t, "../../dashboards/deployment.json")), &dashboard); err != nil {
 		t.Fatal(err)
+	}
+	for _, row := range dashboard.Panels { // a collapsed row contains its panels
+		dashboard.Panels = append(dashboard.Panels, row.Panels...)
 	}
 	for _, p := range dashboard.Panels {
 		if p.Title == title && len(p.Targets) > 0 { // not a row

@@ -141,15 +141,18 @@ func measureShare(t *testing.T, d *probed) {
 
 func panelQuery(t *testing.T, title string) string {
 	t.Helper()
-	var dashboard struct {
-		Panels []struct {
-			Title   string
-			Targets []struct{ Expr string }
-		}
+	type panel struct {
+		Title   string
+		Targets []struct{ Expr string }
+		Panels  []panel
 	}
+	var dashboard panel
 	content, err := os.ReadFile("../../../dashboards/deployment.json")
 	must(t, err)
 	must(t, json.Unmarshal(content, &dashboard))
+	for _, row := range dashboard.Panels { // a collapsed row contains its panels
+		dashboard.Panels = append(dashboard.Panels, row.Panels...)
+	}
 	for _, panel := range dashboard.Panels {
 		if panel.Title == title {
 			return panel.Targets[0].Expr
