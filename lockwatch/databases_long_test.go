@@ -86,6 +86,7 @@ func TestLoadDutyCycleAtAHundredThousandLocks(t *testing.T) {
 	w, log := watchLocks(t, server, every, 0, lockwatch.Lock{Name: "leader", Key: lockkey.BackgroundLeader()})
 	await(t, w, "up", func(s lockwatch.Snapshot) bool { return s.Err == nil })
 	crowd := connectAs(t, server.DSN("postgres"), "")
+	exec(t, crowd, "SET temp_file_limit = -1")
 	exec(t, crowd, fmt.Sprintf("SELECT count(pg_advisory_lock(n)) FROM generate_series(1, %d) n", locks))
 	holder := connectAs(t, server.DSN("postgres"), "")
 	exec(t, holder, takeLock)
