@@ -33,7 +33,7 @@ image:
   repository: ghcr.io/plexsphere/leader-exporter
   tag: "" # default: the version of the chart
 
-# The exporter uses about 25 MB. With 500 targets, it uses 130 MB.
+# The request fits one target, and the limit 500: see docs/performance.md.
 resources:
   requests: {cpu: 10m, memory: 32Mi}
   limits: {memory: 256Mi}
