@@ -76,11 +76,13 @@ func (a alert) rule(p Params) rule {
 		For:    a.wait.duration(p),
 		Labels: map[string]string{"severity": a.severity},
 		Annotations: &annotations{
-			fill(a.summary), fill(a.description), p.RunbookBaseURL + "/" + a.name + ".md", dashboardURL(p),
+			fill(a.summary), fill(a.description), p.runbookURL(a.name), dashboardURL(p),
 		},
 		comment: string(cmp.Or(a.wait, a.window)) + ": " + a.reason,
 	}
 }
+
+func (p Params) runbookURL(alert string) string { return p.RunbookBaseURL + "/" + alert + ".md" }
 
 // query returns the expression for these parameters, with the selector at each metric.
 func (a alert) query(p Params) string {

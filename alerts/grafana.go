@@ -65,13 +65,15 @@ func grafanaRules(p Params) grafanaFile {
 
 // queryFailure returns a rule whose query never has a result. So it fires only if the query fails.
 func queryFailure(p Params) rule {
+	const name = "BackgroundLeaderQueryFailing"
 	return rule{
-		Alert: "BackgroundLeaderQueryFailing", Expr: "vector(0) > 0", For: model.Duration(3 * p.EvaluationInterval),
+		Alert: name, Expr: "vector(0) > 0", For: model.Duration(3 * p.EvaluationInterval),
 		Labels: map[string]string{"severity": critical},
 		Annotations: &annotations{
 			Summary: "Grafana cannot query Prometheus",
 			Description: "The other alerts of this folder keep their last state, so a missing leader goes unnoticed. " +
 				"Check Prometheus, and test its data source in Grafana.",
+			RunbookURL: p.runbookURL(name),
 		},
 	}
 }

@@ -103,7 +103,7 @@ type rule struct {
 type annotations struct {
 	Summary      string `yaml:"summary"`
 	Description  string `yaml:"description"`
-	RunbookURL   string `yaml:"runbook_url,omitempty"`
+	RunbookURL   string `yaml:"runbook_url"`
 	DashboardURL string `yaml:"dashboard_url,omitempty"`
 }
 

@@ -19,20 +19,20 @@ func TestAlertsAndRunbooksMatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules := shippedRules(t)
+	rules := provisioned(t, alerts.Params{}).Rules                                     // Grafana has all alerts of Prometheus, and one of its own
 	replaced := []string{"BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed"} // deployed rules link to them
 	if len(files) != len(rules)+len(replaced) {
 		t.Errorf("%d runbooks and %d alerts", len(files), len(rules))
 	}
 	for _, rule := range rules {
 		_, file, found := strings.Cut(rule.Annotations["runbook_url"], "/blob/main/")
-		if !found || filepath.Base(file) != rule.Alert+".md" {
-			t.Errorf("%s has the runbook_url %q", rule.Alert, rule.Annotations["runbook_url"])
+		if !found || filepath.Base(file) != rule.Title+".md" {
+			t.Errorf("%s has the runbook_url %q", rule.Title, rule.Annotations["runbook_url"])
 			continue
 		}
 		content, err := os.ReadFile(filepath.Join("..", file))
 		if err != nil {
-			t.Errorf("%s: %v", rule.Alert, err)
+			t.Errorf("%s: %v", rule.Title, err)
 			continue
 		}
 		for _, section := range sections {
@@ -42,7 +42,7 @@ func TestAlertsAndRunbooksMatch(t *testing.T) {
 				t.Errorf("%s says nothing under %q", file, section)
 			}
 		}
-		if !strings.Contains(string(content), "leader-exporter check") && strings.HasPrefix(rule.Alert, "BackgroundLeader") {
+		if !strings.Contains(string(content), "leader-exporter check") && strings.HasPrefix(rule.Title, "BackgroundLeader") {
 			t.Errorf("%s does not say what leader-exporter check tells", file)
 		}
 	}
