@@ -27,7 +27,7 @@ evaluation_interval: 15s
 tests:
   - interval: 15s
     input_series:
-      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x10 stale'}
+      - {series: 'plexsphere_background_leader{deployment="prod/api", instance="a"}', values: '1x10 stale'}
       - {series: 'kube_deployment_spec_replicas{namespace="prod", deployment="api"}', values: '3x10 0x100'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}[20m])', eval_time: 20m}
