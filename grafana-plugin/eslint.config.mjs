@@ -5,6 +5,7 @@ import ts from 'typescript-eslint';
 export default ts.config(
   ...ts.configs.strictTypeChecked.map((config) => ({ ...config, files: ['src/**/*.{ts,tsx}'] })),
   { files: ['src/**/*.{ts,tsx}'], languageOptions: { parserOptions: { projectService: true } } },
+  { files: ['screens/*.mjs'], extends: ts.configs.strict },
   { files: ['src/**/*.tsx'], ...a11y.flatConfigs.strict },
   {
     files: ['src/**/*.tsx'],
