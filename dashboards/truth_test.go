@@ -215,7 +215,7 @@ func (d *demo) requireCounts(t *testing.T, terms []web.Term, from, to time.Time)
 		"deployment.json: In this time range: No holder":       {free, 0.1*free + begun*0.5}, // a poll each 200 ms
 		"deployment.json: Time with one leader: A":             {1 - free/to.Sub(from).Seconds(), 0.05},
 		"deployment.json: In this time range: Several holders": {0, 0},
-		"fleet.json: Who leads: New terms":                     {begun, 0},
+		"fleet.json: Locks: New terms":                         {begun, 0},
 	} {
 		i := slices.IndexFunc(allQueries(t), func(q dashboardQuery) bool { return q.where == where })
 		got := d.prometheus.at(t, interpolate(allQueries(t)[i].expr, values), to)

@@ -37,7 +37,7 @@ func unhealthyPanel() *dashboard.PanelBuilder {
 func fleetPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Who leads",
-		description: "One row per election of a deployment. Gaps, overlaps, new terms and free time are totals for " +
+		description: "One row per election of a deployment. Gaps and overlaps are totals for " +
 			"the selected time range. \"Unknown\" means that Prometheus does not scrape the replicas or the exporter, or that " +
 			"the exporter cannot reach its server. \"Blocked\" means that the holder of the lock does not lead. " +
 			"Faults come first. Click a name to open the deployment's dashboard.",
@@ -62,14 +62,19 @@ func fleetPanel() *dashboard.PanelBuilder {
 			query: "1000 * " + maxByElection(ifLeading(lockSelector("leader_lock_term_start_timestamp_seconds"))),
 			unit:  units.DateTimeFromNow, width: 130,
 		},
-		column{
-			title: "Heartbeat age", query: maxByElection(lockSelector("leader_lock_holder_heartbeat_age_seconds")),
-			unit: units.Seconds, width: 120,
-		},
-		column{title: "New terms", query: termsInRange(), width: 95},
-		column{
-			title: "Lock free for", query: secondsInRange("leader_lock_unheld_seconds_total"), unit: units.Seconds, width: 105,
-		},
 		column{title: "Order", hidden: true, sorts: true, query: rowOrder()},
 	).OverrideByName("Deployment", linkToDeployment())
+}
+
+func fleetLocksPanel() *dashboard.PanelBuilder {
+	return panel{
+		title: "Locks",
+		description: "The time since the last statement of each lock's holder. New terms and free time are totals for " +
+			"the selected time range.",
+	}.table(
+		[]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}},
+		secondsColumn("Heartbeat age", maxByElection(lockSelector("leader_lock_holder_heartbeat_age_seconds"))),
+		column{title: "New terms", query: termsInRange(), width: 95},
+		secondsColumn("Lock free for", secondsInRange("leader_lock_unheld_seconds_total")),
+	)
 }

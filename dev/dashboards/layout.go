@@ -54,6 +54,7 @@ func fleet() *dashboard.DashboardBuilder {
 			{5, 24, 11, fleetPanel()},
 		}},
 		{4, "Gaps and overlaps in this time range", []placed{{6, 24, 12, fleetEpisodesPanel()}}},
+		{9, "Heartbeats and leader changes", []placed{{10, 24, 12, fleetLocksPanel()}}},
 	})
 }
 

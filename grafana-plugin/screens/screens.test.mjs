@@ -126,3 +126,22 @@ test("the plugin's dashboard lists faults first, and gives each holder a colour"
   assert.ok(colors.length > 3);
   assert.deepEqual([...new Set(colors)], colors);
 });
+
+test('no table scrolls sideways in a window of 1366 pixels', () => {
+  const [page, gutter, flexibleColumn] = [1366 - 32, 8, 150];
+  const tooWide = [];
+  for (const board of [...boards, dashboard()]) {
+    for (const { type, title, gridPos, fieldConfig, transformations = [] } of allPanels(board)) {
+      const { include, indexByName = {} } = Object.assign({}, ...transformations.map(({ options }) => options));
+      const columns = include?.names ?? Object.keys(indexByName);
+      const properties = (fieldConfig.overrides ?? []).flatMap((one) => one.properties);
+      const fixed = properties.filter(({ id }) => id === 'custom.width');
+      const width = fixed.reduce((sum, { value }) => sum + value, flexibleColumn * (columns.length - fixed.length));
+      const room = ((page + gutter) * gridPos.w) / 24 - gutter;
+      if (type === 'table' && width > room) {
+        tooWide.push(`${board.title}, ${title}: ${width} of ${room} pixels`);
+      }
+    }
+  }
+  assert.deepEqual(tooWide, []);
+});
