@@ -55,7 +55,7 @@ func (p panel) bars(hasLegend bool) *dashboard.PanelBuilder {
 	options.ShowValue = common.VisibilityModeAuto
 	options.Legend.ShowLegend = hasLegend
 	options.PerPage = new(8.0)
-	options.Tooltip.Mode = common.TooltipDisplayModeSingle
+	options.Tooltip.Mode, options.Tooltip.Sort = common.TooltipDisplayModeSingle, common.SortOrderNone
 	return p.newBuilder("state-timeline").Options(options).ColorScheme(colorMode(dashboard.FieldColorModeIdFixed)).
 		Custom(statetimeline.FieldConfig{FillOpacity: new(uint32(80)), LineWidth: new(uint32(1))})
 }
@@ -90,7 +90,7 @@ func (p panel) names(label string) *dashboard.PanelBuilder {
 func (p panel) lines() *dashboard.PanelBuilder {
 	options := timeseries.NewOptions()
 	options.Legend.ShowLegend = true
-	options.Tooltip.Mode = common.TooltipDisplayModeMulti
+	options.Tooltip.Mode, options.Tooltip.Sort = common.TooltipDisplayModeMulti, common.SortOrderNone
 	return p.newBuilder("timeseries").Options(options).Min(0).Custom(timeseries.FieldConfig{
 		DrawStyle: new(common.GraphDrawStyleLine), LineInterpolation: new(common.LineInterpolationStepAfter),
 		LineWidth: new(1.0), FillOpacity: new(10.0), AxisSoftMax: p.softMax,
