@@ -71,7 +71,7 @@ func queryFailure(p Params) rule {
 		Labels: map[string]string{"severity": critical},
 		Annotations: &annotations{
 			Summary: "Grafana cannot query Prometheus",
-			Description: "The other alerts of this folder keep their last state, so a missing leader goes unnoticed. " +
+			Description: "The other alerts of this folder keep their last result, so a missing leader goes unnoticed. " +
 				"Check Prometheus, and test its data source in Grafana.",
 			RunbookURL: p.runbookURL(name),
 		},

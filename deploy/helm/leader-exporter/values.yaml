@@ -63,7 +63,8 @@ serviceAccount:
   annotations: {}
 automountServiceAccountToken: false
 
-# These meet the Pod Security Standard "restricted". To remove a field, set it to null.
+# These meet the Pod Security Standard "restricted". To remove a field, set it to null. A context that is null as a
+# whole keeps these defaults. For OpenShift, see deploy/helm/examples/openshift.yaml.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65534
