@@ -5,6 +5,7 @@ repo_url: https://github.com/plexsphere/leader-exporter
 edit_uri: ""
 docs_dir: docs
 site_dir: .cache/site
+use_directory_urls: false # so that links work without a web server
 hooks: [tools/mkdocs_links.py]
 extra_css: [stylesheets/site.css]
 

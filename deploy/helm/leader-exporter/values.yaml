@@ -85,7 +85,7 @@ serviceMonitor:
   scrapeTimeout: ""
   relabelings: []
   metricRelabelings: []
-  # Any fields of the endpoint, such as scheme, tlsConfig and basicAuth.
+  # Any fields of the endpoint, such as scheme, tlsConfig and basicAuth. The four values above win.
   endpoint: {}
 
 # The alert rules. Enable them in one release only: they cover all deployments that Prometheus sees, and need the
