@@ -67,9 +67,10 @@ func requireSelected(tb testing.TB, selector, of map[string]string) {
 func TestDashboardsAreThoseOfTheProject(t *testing.T) {
 	t.Parallel()
 	found := 0
-	for _, object := range decode(t, render(t, "--values="+deploy+"/helm/examples/grafana.yaml")) {
+	const folder = "--set=dashboards.annotations.grafana_folder=Jobs"
+	for _, object := range decode(t, render(t, "--values="+deploy+"/helm/examples/grafana.yaml", folder)) {
 		config, ok := object.(*core.ConfigMap)
-		if !ok || config.Labels["grafana_dashboard"] != "1" {
+		if !ok || config.Labels["grafana_dashboard"] != "1" || config.Annotations["grafana_folder"] != "Jobs" {
 			continue
 		}
 		for name, content := range config.Data {
@@ -180,6 +181,28 @@ func TestOtherChartsCanDependOnThisOne(t *testing.T) {
 	}
 }
 
+func TestServiceMonitorTakesAdditionalLabels(t *testing.T) {
+	t.Parallel()
+	objects := decode(t, render(t, "--set=serviceMonitor.enabled=true,serviceMonitor.additionalLabels.team=a"))
+	requireSelected(t, map[string]string{"release": "kube-prometheus-stack", "team": "a"},
+		find[*monitoring.ServiceMonitor](t, objects).Labels)
+}
+
+// Helm replaces a list as a whole, so your own targets lack the default label.
+func TestNotesWarnOfATargetWithoutDeployment(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]bool{
+		"config.targets[0].name=db":                                                      true,
+		"config.targets[0].name=db,config.targets[0].labels.deployment=a":                false,
+		"config.targets[0].name=db,serviceMonitor.relabelings[0].targetLabel=deployment": false,
+	} {
+		out, problems, err := helm(t, "install", "a", chart, "--dry-run=client", "--set=serviceMonitor.enabled=true,"+values)
+		if got := strings.Contains(out, "target db has no label deployment"); err != nil || got != want {
+			t.Errorf("%s: warning %v, want %v: %v\n%s", values, got, want, err, problems)
+		}
+	}
+}
+
 func TestBadValuesAreRefused(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{
@@ -203,6 +226,9 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"--set=prometheusRule.interval=0s":        "0s is not a duration between 1ms and 1h",
 		"--set=prometheusRule.scrapeInterval=3m":  "3m is not a duration between 1ms and 2m",
 		"--set=prometheusRule.file=rules.yaml":    "with --set-file",
+		"--set=prometheusRule.runbookUrl=wiki":    "at '/prometheusRule/runbookUrl'",
+
+		`--set-json=serviceMonitor={"enabled":true,"interval":"5s","scrapeTimeout":"10s"}`: "10s is longer than",
 
 		"--set=prometheusRule.additionalRuleLabels.deployment=a": "need their own label deployment",
 		"--set=prometheusRule.additionalRuleLabels.my-team=a":    "my-team",

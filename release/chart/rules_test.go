@@ -93,13 +93,15 @@ func TestRulesHaveTheLabelsOfTheValues(t *testing.T) {
   additionalLabels: {role: rules}
   additionalRuleLabels: {team: "a: <<scrape>>", namespace: payments}
   additionalRuleAnnotations: {owner: "{{ $labels.deployment }}"}
+  runbookUrl: https://wiki.example/run%20books/
   rules: [{alert: Mine, expr: up == 0}]`))
 	if diff := cmp.Diff(map[string]string{"release": "monitoring", "role": "rules"}, rules.Labels); diff != "" {
 		t.Error(diff)
 	}
 	for _, rule := range rules.Spec.Groups[0].Rules {
 		added := rule.Labels["team"] == "a: <<scrape>>" && rule.Labels["namespace"] == "payments" &&
-			rule.Labels["severity"] != "" && rule.Annotations["owner"] == "{{ $labels.deployment }}"
+			rule.Labels["severity"] != "" && rule.Annotations["owner"] == "{{ $labels.deployment }}" &&
+			rule.Annotations["runbook_url"] == "https://wiki.example/run%20books/"+rule.Alert+".md"
 		if added != (rule.Alert != "") {
 			t.Errorf("%s%s has %v and %v", rule.Alert, rule.Record, rule.Labels, rule.Annotations)
 		}

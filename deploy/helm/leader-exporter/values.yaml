@@ -81,6 +81,7 @@ securityContext:
 serviceMonitor:
   enabled: false
   labels: {release: kube-prometheus-stack}
+  additionalLabels: {}
   interval: "" # default: 30s; with a scrapeTimeout, that of your Prometheus
   scrapeTimeout: ""
   relabelings: []
@@ -107,6 +108,8 @@ prometheusRule:
   # else that of its exporter.
   additionalRuleLabels: {}
   additionalRuleAnnotations: {}
+  # The address of your copy of docs/runbooks. Default: this project's repository, which is not published yet.
+  runbookUrl: ""
 
   # Replaces the chart's rules and the intervals above, for example to identify deployments by other labels:
   #
@@ -122,6 +125,7 @@ prometheusRule:
 dashboards:
   enabled: false
   labels: {grafana_dashboard: "1"}
+  annotations: {} # such as the sidecar's folderAnnotation
 
 # Allows only these peers to reach the exporter.
 networkPolicy:

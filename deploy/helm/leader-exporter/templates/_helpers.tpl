@@ -19,14 +19,19 @@
 {{- toYaml $endpoint }}
 {{- end }}
 
+{{- /* Not empty if the ServiceMonitor sets the label deployment. */}}
+{{- define "leader-exporter.relabelsDeployment" -}}
+{{- range (include "leader-exporter.endpoint" . | fromYaml).relabelings }}
+{{- if and $.Values.serviceMonitor.enabled (eq (toString .targetLabel) "deployment") }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- /* The exporter's file. The default label deployment gives way to one that the ServiceMonitor sets. */}}
 {{- define "leader-exporter.config" -}}
 {{- $config := deepCopy .Values.config }}
-{{- range (include "leader-exporter.endpoint" . | fromYaml).relabelings }}
-{{- if and $.Values.serviceMonitor.enabled (eq (toString .targetLabel) "deployment") }}
+{{- if include "leader-exporter.relabelsDeployment" . }}
 {{- range $config.targets }}
 {{- if eq (toString (.labels).deployment) "${POD_NAMESPACE}/api" }}{{ $_ := unset .labels "deployment" }}{{ end }}
-{{- end }}
 {{- end }}
 {{- end }}
 {{- toYaml $config }}

@@ -24,6 +24,9 @@
 {{- if .alert }}
 {{- $_ := set . "labels" (mergeOverwrite (.labels | default dict) $labels) }}
 {{- $_ := set . "annotations" (mergeOverwrite (.annotations | default dict) ($values.additionalRuleAnnotations | default dict)) }}
+{{- if $values.runbookUrl }}
+{{- $_ := set .annotations "runbook_url" (printf "%s/%s.md" (trimSuffix "/" $values.runbookUrl) .alert) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,9 +1,17 @@
 {{- if .Values.serviceMonitor.enabled }}
+{{- $values := .Values.serviceMonitor }}
+{{- /* The operator would drop such an endpoint. Fields that are all under "endpoint" pass unchecked. */}}
+{{- with and (or $values.interval $values.scrapeTimeout) (include "leader-exporter.endpoint" . | fromYaml) }}
+{{- $interval := include "leader-exporter.milliseconds" .interval | int64 }}
+{{- if and $interval (gt (include "leader-exporter.milliseconds" .scrapeTimeout | int64) $interval) }}
+{{- fail (printf "serviceMonitor: the scrapeTimeout %s is longer than the interval %s" .scrapeTimeout .interval) }}
+{{- end }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "leader-exporter.name" . }}
-  labels: {{- toYaml .Values.serviceMonitor.labels | nindent 4 }}
+  labels: {{- merge (dict) ($values.additionalLabels | default dict) ($values.labels | default dict) | toYaml | nindent 4 }}
 spec:
   selector:
     matchLabels: {{ include "leader-exporter.labels" . }}
