@@ -56,7 +56,7 @@ const (
 
 // all returns all alerts in the order of the rule file.
 func all(p Params) []alert {
-	return slices.Concat(leaderAlerts(p), episodeAlerts(), exporterAlerts(), workAlerts())
+	return slices.Concat(leaderAlerts(p), episodeAlerts(), exporterAlerts(), workAlerts(p))
 }
 
 // indent indents all lines but the first.

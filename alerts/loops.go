@@ -12,6 +12,9 @@ const (
 	// grace is how late work may be before an alert begins to wait.
 	grace = "max(120 CI, 40 S)"
 
+	// stall is how long a pass may exceed its time limit, or run without one.
+	stall = "max(180 CI, 60 S)"
+
 	// overdue has a value for each loop whose grace period is over.
 	overdue = "background_leader:loop_late:seconds > $seconds(" + grace + ")"
 

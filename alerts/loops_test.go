@@ -40,6 +40,7 @@ func tickerStories() []loopStory {
 			name: "ticker runs when the deployments stop", every: 15, processes: leaders(0, 14, 28, 42, 56, 90),
 			alert: "Overdue", fires: span{50, 70}, grafana: true,
 		},
+		{name: "ticker takes longer than its period", every: 1, takes: 12, processes: leaders(0, 90)},
 		{name: "deployment delays an hourly ticker", every: hour, processes: leaders(0, 119, 200)},
 		{name: "replica with the last success is gone", every: 3 * hour, processes: leaders(0, 190, 380)},
 		{name: "ticker is removed", every: 10, processes: append(leaders(0, 15),
@@ -93,6 +94,15 @@ func jobStories() []loopStory {
 		{name: "row is never readable", rowFails: span{0, end}, alert: "Failing", fires: span{40, end}},
 		{name: "job is never started", unstarted: true, alert: "Overdue", fires: span{40, end}},
 		{name: "job hangs", takes: day, alert: "Stalled", fires: span{40, end}},
+		{
+			name: "restarts cut each run short", takes: 14, processes: leaders(0, 30, 40, 50, 60, 70, 80, end),
+			alert: "Overdue", fires: span{65, 94},
+		},
+		{
+			name: "restarts cut each run short within its limit", takes: 40, timeout: 45,
+			processes: leaders(0, 50, 80, 110, 140, 170), alert: "Overdue", fires: span{155, 170},
+		},
+		{name: "one rollout cuts a long run short", takes: 40, timeout: 45, processes: leaders(0, 57, 58, 59, 120)},
 		{name: "job ignores its limit", takes: day, timeout: 30, alert: "Stalled", fires: span{75, end}, grafana: true},
 	}
 	for i := range all {

@@ -20,7 +20,7 @@ type record struct {
 
 // records returns the recording rules that other rules use, in the order of evaluation.
 func records(p Params) []record {
-	return slices.Concat(leaderRecords(), termRecords(), episodeRecords(p), loopRecords(p))
+	return slices.Concat(leaderRecords(), termRecords(), episodeRecords(p), loopRecords(p), cutShortRecords())
 }
 
 // rule returns the recording rule for these parameters.

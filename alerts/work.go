@@ -13,7 +13,7 @@ func passes(result, window string) string {
 }
 
 // workAlerts check the background loops and workers.
-func workAlerts() []alert { //nolint:funlen // a table
+func workAlerts(p Params) []alert { //nolint:funlen // a table
 	return []alert{
 		// The comparisons over six hours are for loops that run only every hour or two. The window contains at most one of
 		// their passes.
@@ -42,7 +42,7 @@ func workAlerts() []alert { //nolint:funlen // a table
 			expr: `
 				max by (deployment, loop) (` + overdue + `)
 				# BackgroundLoopStalled reports a pass that does not end.
-				unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[$recent]) == 1
+				unless on (deployment, loop) ` + promisingPass(p) + `
 				# BackgroundLoopFailing reports one that has failed.
 				unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
 				# BackgroundWorkerExhausted reports a worker with the name of the loop.
@@ -53,10 +53,9 @@ func workAlerts() []alert { //nolint:funlen // a table
 			reason:  "The window is the grace period. After it, a new leader still has time to start the work.",
 			summary: "The background loop {{ $labels.loop }} of $deployment is overdue.",
 			description: "For at least $wait, the loop {{ $labels.loop }} of $deployment has been overdue. A replica " +
-				"leads, but no pass runs.",
+				"leads, but no pass starts, or each is cut short.",
 		},
-		// The second half excludes self-paced loops, which always run and have no ticks. Its window is long enough for a
-		// failed scrape.
+		// The second half excludes self-paced loops, which always run and have no ticks.
 		{
 			name:     "BackgroundLoopStalled",
 			severity: warning,
@@ -65,12 +64,27 @@ func workAlerts() []alert { //nolint:funlen // a table
 				and
 				max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[$window])) == 0
 				unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds`,
-			window:  "4 S",
-			wait:    "max(180 CI, 60 S)",
+			window:  noticed,
+			wait:    stall,
 			reason:  "A healthy pass takes less time. If the loop has a Timeout, the wait begins after it.",
 			summary: "A pass of the background loop {{ $labels.loop }} of $deployment hangs.",
 			description: "For at least $wait, {{ $value }} pass of the loop {{ $labels.loop }} has been running on " +
 				"{{ $labels.instance }}, $deployment, and no pass has ended.",
+		},
+		// A worker that needs half a minute to fail never uses up the default budget. The alert names no replica,
+		// because the leader may change.
+		{
+			name:     "BackgroundWorkerFailing",
+			severity: warning,
+			expr: `
+				max by (deployment, worker) (increase(plexsphere_worker_restarts_total[$window])) > 0
+				unless on (deployment, worker) last_over_time(plexsphere_worker_exhausted[$recent]) == 1`,
+			window:  "max(60 CI, 20 S)",
+			wait:    stall,
+			reason:  "A worker that fails at once is exhausted sooner.",
+			summary: "The worker {{ $labels.worker }} of $deployment keeps failing.",
+			description: "For at least $wait, the worker {{ $labels.worker }} of $deployment has not run for $window " +
+				"without a failure.",
 		},
 		{
 			name:     "BackgroundWorkerExhausted",

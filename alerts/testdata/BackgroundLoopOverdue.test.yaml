@@ -15,7 +15,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, loop: sweep}
             exp_annotations:
               summary: The background loop sweep of deployment prod is overdue.
-              description: 'For at least 5m, the loop sweep of deployment prod has been overdue. A replica leads, but no pass runs.'
+              description: 'For at least 5m, the loop sweep of deployment prod has been overdue. A replica leads, but no pass starts, or each is cut short.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   - name: other loops run
     interval: 15s
@@ -58,5 +58,24 @@ tests:
     promql_expr_test:
       - expr: sum by (deployment, loop) (ALERTS{alertname="BackgroundLoopOverdue", alertstate="firing"})
         eval_time: 1005s
+        exp_samples:
+          - {labels: '{deployment="prod", loop="sweep"}', value: 1}
+  - name: passes of one loop are cut short, while others run within their limits
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="sweep"}', values: '0x145'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="sweep"}', values: '1x145'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="sweep", result="lost"}', values: '0x40 1x40 2x40 3x22'}
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="other"}', values: '0x145'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="other"}', values: '1x145'}
+      - {series: 'plexsphere_background_loop_timeout_seconds{deployment="prod", instance="a", loop="other"}', values: '3600x145'}
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="stage", instance="a", loop="sweep"}', values: '0x145'}
+      - {series: 'plexsphere_background_loop_running{deployment="stage", instance="a", loop="sweep"}', values: '1x145'}
+      - {series: 'plexsphere_background_loop_timeout_seconds{deployment="stage", instance="a", loop="sweep"}', values: '3600x145'}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: BackgroundLoopOverdue, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (ALERTS{alertname="BackgroundLoopOverdue", alertstate="firing"})
+        eval_time: 36m
         exp_samples:
           - {labels: '{deployment="prod", loop="sweep"}', value: 1}

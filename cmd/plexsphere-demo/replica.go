@@ -26,6 +26,8 @@ func (o *replicaOptions) declare(flags *pflag.FlagSet) {
 		"ten minutes. The period is longer if the waits between the restarts do not fit.")
 	flags.DurationVar(&o.MinBackoff, "worker-backoff", time.Second,
 		"Wait before a worker's first restart. It doubles with each further restart.")
+	flags.DurationVar(&o.MaxBackoff, "worker-max-backoff", 0,
+		"Longest wait before a restart. Default: a minute, or --worker-backoff if that is longer.")
 	flags.BoolVar(&o.StepDownExhausted, "step-down-when-exhausted", false,
 		"If a worker has used up its restarts, give up leadership for two check intervals, and retry it each minute.")
 	flags.DurationVar(&o.Cooldown, "cooldown", 10*time.Minute,
@@ -49,6 +51,9 @@ func (o *replicaOptions) validate() (err error) {
 		atLeast(least, "worker-backoff", o.MinBackoff), atLeast(least, "boot-timeout", o.BootTimeout),
 		atLeast(0, "sse-nonce-ttl ("+nonceTTL+")", o.NonceTTL), atLeast(0, "cooldown", o.Cooldown),
 	)
+	if o.MaxBackoff != 0 {
+		err = errors.Join(err, atLeast(o.MinBackoff, "worker-max-backoff", o.MaxBackoff))
+	}
 	if o.Restarts < 0 {
 		err = errors.Join(err, fmt.Errorf("--worker-restarts=%d: want 0 or more", o.Restarts))
 	}

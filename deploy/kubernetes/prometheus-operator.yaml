@@ -381,6 +381,22 @@ spec:
           < on (deployment, instance, loop) max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
         record: background_leader:loop_within_limit:seconds
       - expr: |
+          max by (deployment, loop) (
+            last_over_time(background_leader:loop_trying_since:timestamp[2m40s])
+          )
+            and on (deployment, loop) background_leader:loop_late:seconds
+            unless on (deployment, loop) sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[2m30s]))) > 0
+            unless on (deployment, loop) ALERTS{alertname="BackgroundLoopStalled",alertstate="firing"}
+          or time() + 0 * max by (deployment, loop) (background_leader:loop_late:seconds)
+        record: background_leader:loop_trying_since:timestamp
+      - expr: |
+          time() - max by (deployment, loop) (background_leader:loop_trying_since:timestamp)
+          > 2 * 1800 + 2 * (
+            max by (deployment, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
+            or 0 * max by (deployment, loop) (background_leader:loop_late:seconds)
+          )
+        record: background_leader:loop_cut_short:seconds
+      - expr: |
           (
             (
               # 1 if a replica has claimed to lead in a recent scrape.
@@ -769,14 +785,18 @@ spec:
       - alert: BackgroundLoopOverdue
         annotations:
           description: For at least 10m, the loop {{ $labels.loop }} of deployment {{
-            $labels.deployment }} has been overdue. A replica leads, but no pass runs.
+            $labels.deployment }} has been overdue. A replica leads, but no pass starts,
+            or each is cut short.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment
             }} is overdue.
         expr: |
           max by (deployment, loop) (background_leader:loop_late:seconds > 1200)
           # BackgroundLoopStalled reports a pass that does not end.
-          unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s]) == 1
+          unless on (deployment, loop) (
+            last_over_time(plexsphere_background_loop_running[1m10s]) == 1
+            unless on (deployment, loop) background_leader:loop_cut_short:seconds
+          )
           # BackgroundLoopFailing reports one that has failed.
           unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
           # BackgroundWorkerExhausted reports a worker with the name of the loop.
@@ -801,8 +821,26 @@ spec:
         expr: |
           max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[1m10s])) == 1
           and
-          max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[2m])) == 0
+          max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[2m30s])) == 0
           unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds
+        for: 30m
+        labels:
+          namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
+            or on () last_over_time(plexsphere_background_leader{deployment=%[2]q,namespace!=""}[6h])
+            or on () last_over_time(leader_lock_up{deployment=%[2]q,namespace!=""}[6h])`
+            (or $labels.instance "") (or $labels.deployment "") | query }}{{ . | sortByLabel
+            "namespace" | first | label "namespace" }}{{ end }}'
+          severity: warning
+      - alert: BackgroundWorkerFailing
+        annotations:
+          description: For at least 30m, the worker {{ $labels.worker }} of deployment
+            {{ $labels.deployment }} has not run for 10m without a failure.
+          runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerFailing.md
+          summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment
+            }} keeps failing.
+        expr: |
+          max by (deployment, worker) (increase(plexsphere_worker_restarts_total[10m])) > 0
+          unless on (deployment, worker) last_over_time(plexsphere_worker_exhausted[1m10s]) == 1
         for: 30m
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])

@@ -385,6 +385,24 @@ groups:
         expr: |
           time() - background_leader:loop_pass_start:timestamp
           < on (deployment, instance, loop) max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[40s]))
+      # Since when work has been late while a replica leads, without a success or an alert that it hangs.
+      - record: background_leader:loop_trying_since:timestamp
+        expr: |
+          max by (deployment, loop) (
+            last_over_time(background_leader:loop_trying_since:timestamp[1m25s])
+          )
+            and on (deployment, loop) background_leader:loop_late:seconds
+            unless on (deployment, loop) sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[1m15s]))) > 0
+            unless on (deployment, loop) ALERTS{alertname="BackgroundLoopStalled",alertstate="firing"}
+          or time() + 0 * max by (deployment, loop) (background_leader:loop_late:seconds)
+      # Present if that has lasted twice as long as a pass needs to count as stalled.
+      - record: background_leader:loop_cut_short:seconds
+        expr: |
+          time() - max by (deployment, loop) (background_leader:loop_trying_since:timestamp)
+          > 2 * 900 + 2 * (
+            max by (deployment, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[40s]))
+            or 0 * max by (deployment, loop) (background_leader:loop_late:seconds)
+          )
       # 1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than 2 S + T.
       - record: background_leader:exactly_one:bool
         expr: |
@@ -684,7 +702,10 @@ groups:
         expr: |
           max by (deployment, loop) (background_leader:loop_late:seconds > 600)
           # BackgroundLoopStalled reports a pass that does not end.
-          unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[40s]) == 1
+          unless on (deployment, loop) (
+            last_over_time(plexsphere_background_loop_running[40s]) == 1
+            unless on (deployment, loop) background_leader:loop_cut_short:seconds
+          )
           # BackgroundLoopFailing reports one that has failed.
           unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
           # BackgroundWorkerExhausted reports a worker with the name of the loop.
@@ -695,14 +716,14 @@ groups:
           severity: warning
         annotations:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
-          description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass runs.
+          description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass starts, or each is cut short.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
       # max(180 CI, 60 S): A healthy pass takes less time. If the loop has a Timeout, the wait begins after it.
       - alert: BackgroundLoopStalled
         expr: |
           max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[40s])) == 1
           and
-          max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[1m])) == 0
+          max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[1m15s])) == 0
           unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds
         for: 15m
         labels:
@@ -711,6 +732,18 @@ groups:
           summary: A pass of the background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} hangs.
           description: For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ $labels.deployment }}, and no pass has ended.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopStalled.md
+      # max(180 CI, 60 S): A worker that fails at once is exhausted sooner.
+      - alert: BackgroundWorkerFailing
+        expr: |
+          max by (deployment, worker) (increase(plexsphere_worker_restarts_total[5m])) > 0
+          unless on (deployment, worker) last_over_time(plexsphere_worker_exhausted[40s]) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} keeps failing.
+          description: For at least 15m, the worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has not run for 5m without a failure.
+          runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerFailing.md
       # 2 S + T + E: The last value of a replica that is gone counts for 2 S + T.
       - alert: BackgroundWorkerExhausted
         expr: |

@@ -50,12 +50,15 @@ or 0 * %[3]s`, claimsByReplica(), selector("plexsphere_background_leader_failed_
 }
 
 // lateness is the time since each loop was due, according to its leader. The recording rules also know of work that
-// each handover postpones, and of passes that run within their time limit. Those are not late.
+// each handover postpones, and of passes that run within their time limit. Those are not late, unless earlier passes
+// have failed or keep being cut short.
 func lateness() string {
 	return fmt.Sprintf(`max by (deployment, loop) (
   0 * (%s == 1 and on (deployment, instance, loop) %s)
+    unless on (deployment, loop) (%s or %s)
   or on (deployment, loop) (%s or time() - %s unless on (deployment, instance) %s == 0)
 )`, isRunning(), selector("background_leader:loop_within_limit:seconds"),
+		selector("background_leader:loop_unrepaired:timestamp"), selector("background_leader:loop_cut_short:seconds"),
 		selector("background_leader:loop_late:seconds"), selector("plexsphere_background_loop_due_timestamp_seconds"),
 		leads())
 }

@@ -47,11 +47,16 @@ test('either replicas or the exporter can name the leader', async () => {
   assert.deepEqual(await open(titles, []), ['unknown (grey)', 'unknown (grey)']);
 });
 
-test('a pass within its time limit is not overdue', async () => {
-  const loop = (name, value) =>
-    series(`plexsphere_background_loop_${name}`, { deployment: 'prod', instance: 'a', loop: 'invoices' }, value);
+test('a pass within its time limit is overdue only after a failure', async () => {
+  const labels = { deployment: 'prod', instance: 'a', loop: 'invoices' };
+  const loop = (name, value, more) => series(`plexsphere_background_loop_${name}`, { ...labels, ...more }, value);
   const input = [...deployment({ due: -10 }), loop('running', 1), loop('timeout_seconds', 3600)];
   assert.deepEqual(await open(['Overdue work'], input, true), ['none (green)']);
+  const failure = loop('ticks_total', (t) => Number(t > 300), { result: 'error' });
+  const cutShort = series('background_leader:loop_cut_short:seconds', { deployment: 'prod', loop: 'invoices' }, 9000);
+  for (const fault of [failure, cutShort]) {
+    assert.deepEqual(await open(['Overdue work'], [...input, fault], true), ['invoices (red)']);
+  }
 });
 
 test('broken deployments come first', async () => {

@@ -43,6 +43,7 @@ type Options struct {
 
 	Restarts          int               // restart budget of each worker
 	MinBackoff        time.Duration     // wait before the first restart
+	MaxBackoff        time.Duration     // longest wait before a restart
 	StepDownExhausted bool              // if a worker is exhausted, step down briefly and retry it
 	Cooldown          time.Duration     // of the step-down when the replica stops
 	BootTimeout       time.Duration     // time limit for creating the tables, and for each boot pass
@@ -78,7 +79,10 @@ func Run(ctx context.Context, opts Options, logger *slog.Logger) error {
 	rt.registry.MustRegister(
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
-	cfg := worker.Config{Restarts: opts.Restarts, MinBackoff: opts.MinBackoff, Logger: logger, Registerer: rt.registry}
+	cfg := worker.Config{
+		Restarts: opts.Restarts, MinBackoff: opts.MinBackoff, MaxBackoff: opts.MaxBackoff,
+		Logger: logger, Registerer: rt.registry,
+	}
 	if opts.StepDownExhausted {
 		// Another replica gets its chance. If the worker fails on all of them, one must still lead.
 		cfg.RetryExhausted = time.Minute

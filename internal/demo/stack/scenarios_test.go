@@ -286,6 +286,23 @@ func workScenarios() []scenario {
 			},
 		},
 		{
+			name: "restarting", weight: 3,
+			alerts: []expected{{
+				"BackgroundWorkerFailing", "warning",
+				map[string]string{"worker": "sse-relay"},
+				"The worker sse-relay of deployment restarting keeps failing.",
+				"For at least 1m30s, the worker sse-relay of deployment restarting has not run for 30s without a failure.",
+			}},
+			inject: func(t *testing.T, d *testDeployment) {
+				flags := []string{"--break=sse-relay=exit", "--worker-restarts=1000", "--worker-max-backoff=2s"}
+				d.restart(t, flags, d.replicas[0])
+			},
+			heal: func(t *testing.T, d *testDeployment) {
+				d.consult(t, "BackgroundWorkerFailing", "worker_restarts_total", "sse-relay")
+				d.restart(t, nil, d.replicas[0])
+			},
+		},
+		{
 			name: "exhausted",
 			alerts: []expected{{
 				"BackgroundWorkerExhausted", "warning",

@@ -353,6 +353,22 @@
   expr: |
     time() - background_leader:loop_pass_start:timestamp
     < on (deployment, instance, loop) max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[<<=2 S + T>>]))
+- record: background_leader:loop_trying_since:timestamp
+  expr: |
+    max by (deployment, loop) (
+      last_over_time(background_leader:loop_trying_since:timestamp[<<=4 S + T + E>>])
+    )
+      and on (deployment, loop) background_leader:loop_late:seconds
+      unless on (deployment, loop) sum by (deployment, loop) (max by (deployment, instance, loop, result) (increase(plexsphere_background_loop_ticks_total{result="ok"}[<<=4 S + E>>]))) > 0
+      unless on (deployment, loop) ALERTS{alertname="BackgroundLoopStalled",alertstate="firing"}
+    or time() + 0 * max by (deployment, loop) (background_leader:loop_late:seconds)
+- record: background_leader:loop_cut_short:seconds
+  expr: |
+    time() - max by (deployment, loop) (background_leader:loop_trying_since:timestamp)
+    > 2 * <<seconds=max(180 CI, 60 S)>> + 2 * (
+      max by (deployment, loop) (last_over_time(plexsphere_background_loop_timeout_seconds[<<=2 S + T>>]))
+      or 0 * max by (deployment, loop) (background_leader:loop_late:seconds)
+    )
 - record: background_leader:exactly_one:bool
   expr: |
     (
@@ -636,7 +652,10 @@
   expr: |
     max by (deployment, loop) (background_leader:loop_late:seconds > <<seconds=max(120 CI, 40 S)>>)
     # BackgroundLoopStalled reports a pass that does not end.
-    unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[<<=2 S + T>>]) == 1
+    unless on (deployment, loop) (
+      last_over_time(plexsphere_background_loop_running[<<=2 S + T>>]) == 1
+      unless on (deployment, loop) background_leader:loop_cut_short:seconds
+    )
     # BackgroundLoopFailing reports one that has failed.
     unless on (deployment, loop) background_leader:loop_unrepaired:timestamp
     # BackgroundWorkerExhausted reports a worker with the name of the loop.
@@ -646,14 +665,14 @@
     severity: warning
   annotations:
     summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
-    description: For at least <<=max(60 CI, 20 S)>>, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass runs.
+    description: For at least <<=max(60 CI, 20 S)>>, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass starts, or each is cut short.
     runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   for: <<=max(60 CI, 20 S)>>
 - alert: BackgroundLoopStalled
   expr: |
     max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[<<=2 S + T>>])) == 1
     and
-    max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[<<=4 S>>])) == 0
+    max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[<<=4 S + E>>])) == 0
     unless on (deployment, instance, loop) background_leader:loop_within_limit:seconds
   labels:
     severity: warning
@@ -661,6 +680,17 @@
     summary: A pass of the background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} hangs.
     description: For at least <<=max(180 CI, 60 S)>>, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ $labels.deployment }}, and no pass has ended.
     runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopStalled.md
+  for: <<=max(180 CI, 60 S)>>
+- alert: BackgroundWorkerFailing
+  expr: |
+    max by (deployment, worker) (increase(plexsphere_worker_restarts_total[<<=max(60 CI, 20 S)>>])) > 0
+    unless on (deployment, worker) last_over_time(plexsphere_worker_exhausted[<<=2 S + T>>]) == 1
+  labels:
+    severity: warning
+  annotations:
+    summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} keeps failing.
+    description: For at least <<=max(180 CI, 60 S)>>, the worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has not run for <<=max(60 CI, 20 S)>> without a failure.
+    runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerFailing.md
   for: <<=max(180 CI, 60 S)>>
 - alert: BackgroundWorkerExhausted
   expr: |
