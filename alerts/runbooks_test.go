@@ -19,7 +19,8 @@ func TestAlertsAndRunbooksMatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules := provisioned(t, alerts.Params{}).Rules                                     // Grafana has all alerts of Prometheus, and one of its own
+	// Grafana has all alerts of Prometheus, and one of its own.
+	rules := provisioned(t, alerts.Params{}).Rules
 	replaced := []string{"BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed"} // deployed rules link to them
 	if len(files) != len(rules)+len(replaced) {
 		t.Errorf("%d runbooks and %d alerts", len(files), len(rules))
