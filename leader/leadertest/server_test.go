@@ -3,6 +3,7 @@ package leadertest_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -130,6 +131,51 @@ func TestDelayAppliesToRepliesOnly(t *testing.T) {
 		queryValue(t, a, takeLock)
 		if took := time.Since(begin); took != 3*time.Second {
 			t.Errorf("reply after %v, want 3s", took)
+		}
+	})
+}
+
+// Each reply is due at the instant at which its session times out. It takes many sessions to see both orders.
+func TestDueReplyArrivesBeforeEndOfSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client := leadertest.NewServer(t).Client("a")
+		conns := make([]*pgxpool.Conn, 500)
+		for i := range conns {
+			conns[i] = acquire(t, client)
+		}
+		client.Delay(time.Second)
+		var statements sync.WaitGroup
+		for _, conn := range conns {
+			statements.Go(func() {
+				if _, err := conn.Exec(t.Context(), "SELECT set_config('idle_session_timeout', '1000', false)"); err != nil {
+					t.Errorf("the reply is lost: %v", err)
+				}
+			})
+		}
+		statements.Wait()
+	})
+}
+
+func TestNotificationsArriveBeforeEndOfSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := leadertest.NewServer(t)
+		conn := acquire(t, server.Client("a")).Conn()
+		if _, err := conn.Exec(t.Context(), "LISTEN news"); err != nil {
+			t.Fatal(err)
+		}
+		const sent = 10
+		for range sent {
+			server.Notify("news")
+		}
+		server.Terminate(conn.PgConn().PID())
+		for i := range sent {
+			if _, err := conn.WaitForNotification(t.Context()); err != nil {
+				t.Fatalf("after %d of %d notifications: %v", i, sent, err)
+			}
+		}
+		var ended *pgconn.PgError
+		if _, err := conn.WaitForNotification(t.Context()); !errors.As(err, &ended) || ended.Code != "57P01" {
+			t.Errorf("after the notifications: %v; want SQLSTATE 57P01", err)
 		}
 	})
 }

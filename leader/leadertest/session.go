@@ -82,24 +82,36 @@ func (sess *session) read() {
 	_, _ = io.Copy(io.Discard, sess.conn)
 }
 
-// write sends the replies in order, and then fatalError.
+// write sends the replies in order, and then fatalError. If the session ends, the replies that are due still arrive.
 func (sess *session) write() {
 	defer sess.conn.Close()
 	for {
-		select {
-		case r := <-sess.replies:
-			if sess.sleepUntil(r.due) && sess.client.network.wait(sess.ended) {
-				_, _ = sess.conn.Write(r.wire)
-			}
-		case <-sess.ended:
-			sess.client.network.wait(nil)
-			_, _ = sess.conn.Write(sess.fatalError)
-			return
+		r, ok := sess.nextReply()
+		if !ok || !sess.sleepUntil(r.due) || !sess.client.network.wait(sess.ended) {
+			break
 		}
+		_, _ = sess.conn.Write(r.wire)
+	}
+	sess.client.network.wait(nil)
+	_, _ = sess.conn.Write(sess.fatalError)
+}
+
+// nextReply waits for a reply. It returns false if the session has ended and none is left.
+func (sess *session) nextReply() (reply, bool) {
+	select {
+	case r := <-sess.replies:
+		return r, true
+	case <-sess.ended:
+	}
+	select {
+	case r := <-sess.replies:
+		return r, true
+	default:
+		return reply{}, false
 	}
 }
 
-// sleepUntil returns false if the session ends first. It starts no timer if the time has already come: the race
+// sleepUntil returns false if the session ends earlier. It starts no timer if the time has already come: the race
 // detector of Go 1.26.8 can crash if goroutines of one bubble use expired timers.
 func (sess *session) sleepUntil(due time.Time) bool {
 	if !due.After(time.Now()) {
@@ -111,7 +123,7 @@ func (sess *session) sleepUntil(due time.Time) bool {
 	case <-timer.C:
 		return true
 	case <-sess.ended:
-		return false
+		return !due.After(time.Now())
 	}
 }
 
