@@ -29,7 +29,9 @@ type server struct {
 // panels are the three panels of the dashboards, as Grafana renders them.
 const panels = `
 <section data-testid="data-testid Panel header One"><div data-testid="data-testid panel content">
-	<div role="grid"><div role="gridcell">0</div><div role="gridcell" style="color: red">1</div></div></div></section>
+	<div role="grid"><div role="gridcell">0</div><div role="gridcell" style="color: red">1</div>
+	<div role="columnheader" aria-colindex="3">Standbys</div>
+	<div role="gridcell" aria-colindex="3" style="color: orange">0</div></div></div></section>
 <section data-testid="data-testid Panel header Two"><div data-testid="data-testid panel content">
 	<canvas></canvas><script>document.querySelector('canvas').getContext('2d').fillText('leader', 0, 9)</script>
 	</div></section>

@@ -81,7 +81,10 @@
       const errors = [];
       const [content] = all(section, 'panel content');
       const cells = [...section.querySelectorAll('[role="gridcell"]')];
-      const zeros = cells.filter((cell) => cell.textContent.trim() === '0');
+      // In the column of standbys, 0 is a warning.
+      const headers = [...section.querySelectorAll('[role="columnheader"]')];
+      const standbys = headers.find((header) => header.textContent.trim() === 'Standbys')?.ariaColIndex;
+      const zeros = cells.filter((cell) => cell.textContent.trim() === '0' && cell.ariaColIndex !== standbys);
       if (zeros.some((cell) => textColor(cell) !== getComputedStyle(content).color)) {
         errors.push('a 0 does not have the colour of text');
       }
