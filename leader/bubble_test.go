@@ -3,6 +3,7 @@ package leader_test
 import (
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -27,11 +28,13 @@ func contextWatchers() map[string]func(*pgxpool.Config) {
 }
 
 // timeUntil waits until the condition holds, and returns the time since begin. It checks every millisecond of the
-// bubble's clock.
+// bubble's clock, after everything else that is due at that instant.
 func timeUntil(begin time.Time, condition func() bool) time.Duration {
 	const limit = time.Hour
+	synctest.Wait()
 	for !condition() && time.Since(begin) < limit {
 		time.Sleep(time.Millisecond)
+		synctest.Wait()
 	}
 	return time.Since(begin)
 }
