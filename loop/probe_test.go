@@ -139,9 +139,12 @@ func TestHangingPassIsLoggedOnce(t *testing.T) {
 // T14: Guarded work does not run in Boot, and does not fail the probe. Other errors of the same pass do.
 func TestBootLeavesGuardedWorkToTheFirstTick(t *testing.T) {
 	for _, other := range []error{nil, errBroken} {
-		ticker := newRig().ticker(t, func(ctx context.Context) error {
+		ticker, err := loop.NewTicker(newRig().config(), func(ctx context.Context) error {
 			return errors.Join(other, leader.BeginFunc(ctx, nil, nil))
 		})
+		if err != nil {
+			t.Fatal(err)
+		}
 		if boot, ready := ticker.Boot(t.Context()), ticker.Ready(t.Context()); !errors.Is(boot, other) ||
 			!errors.Is(ready, other) {
 			t.Errorf("Boot = %v, Ready = %v; want %v", boot, ready, other)
