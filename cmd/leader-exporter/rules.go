@@ -20,7 +20,7 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 	flags.Var((*duration)(&r.ScrapeTimeout), "scrape-timeout",
 		"How long a scrape may take. Default: 10s, or --scrape-interval if that is shorter.")
 	flags.Var((*duration)(&r.EvaluationInterval), "evaluation-interval",
-		"How often Prometheus evaluates rules. Default: 15s.")
+		"How often Prometheus evaluates rules. Default: 15s, or 20s with --format=grafana.")
 	flags.Var((*duration)(&r.GroupWait), "group-wait",
 		"The group_wait of Alertmanager. Warnings about gaps and overlaps last ten times as long. Default: 30s.")
 	flags.Var((*duration)(&r.EpisodeThreshold), "episode-threshold",
