@@ -162,8 +162,8 @@ components:
         holder: {$ref: "#/components/schemas/Holder"}
         held_elsewhere:
           description: |
-            Other databases of the server in which a session holds the same key. The exporter may watch the wrong database.
-            Omitted if there are none, or if the lock is held here.
+            Other databases of the server in which a session holds the same key. The exporter is probably
+            watching the wrong database. Omitted if there are none, or if the lock is held here.
           type: array
           items: {type: string}
         error: {type: string, description: Why the state is unknown.}

@@ -213,7 +213,7 @@ func TestExhaustedWorkerHandsOverLeadership(t *testing.T) {
 	})
 }
 
-// L35: The loops export exactly the metrics that docs/loops.md lists. Promlint finds no problems.
+// L35: The loops export exactly the metrics that docs/metrics.md lists. Promlint finds no problems.
 func TestMetricsAreWellFormed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, leadertest.NewServer(t), "a")
