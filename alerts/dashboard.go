@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -28,6 +29,8 @@ func checkGrafanaURL(address string) error {
 	switch {
 	case address == "":
 		return nil
+	case strings.Contains(address, "@"): // the error must not show the address
+		return errors.New("has a user or a password, which each notification would show; write an @ in the path as %40")
 	case strings.ContainsAny(address, "?#"):
 		return fmt.Errorf("%q has a query or a fragment, want an address such as https://grafana.example", address)
 	}

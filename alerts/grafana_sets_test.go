@@ -77,3 +77,16 @@ func TestGrafanaLinkOpensTheDeployment(t *testing.T) {
 		}
 	}
 }
+
+// The link goes into every notification.
+func TestGrafanaURLWithCredentialsIsRefused(t *testing.T) {
+	for _, address := range []string{
+		"https://admin:secret@g", "https://secret@g/x", "https://admin:secret@g?orgId=1", "admin:secret@g",
+		"https://admin:secret/#@g",
+	} {
+		_, err := alerts.Rules(alerts.Params{GrafanaURL: address})
+		if err == nil || !strings.Contains(err.Error(), "GrafanaURL: ") || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: error %v; want one without the secret", address, err)
+		}
+	}
+}
