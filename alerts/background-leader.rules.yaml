@@ -2,7 +2,7 @@
 #   leader-exporter rules --check-interval=5s --scrape-interval=15s --scrape-timeout=10s \
 #     --evaluation-interval=15s --group-wait=30s --group-by=deployment
 # CI is the check interval, S the scrape interval, T the scrape timeout, E the evaluation interval and W the group_wait
-# of Alertmanager. The recording rules come first, because the alerts use them. In PromQL, "and" and "unless" bind more
+# of Alertmanager. Any recording rules come first, because the alerts use them. In PromQL, "and" and "unless" bind more
 # tightly than "or".
 groups:
   - name: background-leader

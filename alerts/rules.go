@@ -57,7 +57,7 @@ func head(p Params) string {
 #   leader-exporter rules --check-interval=%s --scrape-interval=%s --scrape-timeout=%s \
 #     --evaluation-interval=%s --group-wait=%s --group-by=%s%s
 # CI is the check interval, S the scrape interval, T the scrape timeout, E the evaluation interval and W the group_wait
-# of Alertmanager. The recording rules come first, because the alerts use them. In PromQL, "and" and "unless" bind more
+# of Alertmanager. Any recording rules come first, because the alerts use them. In PromQL, "and" and "unless" bind more
 # tightly than "or".
 `,
 		model.Duration(p.CheckInterval), model.Duration(p.ScrapeInterval), model.Duration(p.ScrapeTimeout),
