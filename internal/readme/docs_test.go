@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
@@ -109,6 +110,23 @@ func TestPromtoolAcceptsGeneratedRules(t *testing.T) {
 	out := shellIn(t, t.TempDir(), withCommands(t), block(t, "docs/alerts.md", "sh", "leader-exporter rules"))
 	if !regexp.MustCompile(`SUCCESS: [1-9]\d* rules found`).MatchString(out) {
 		t.Errorf("promtool says:\n%s", out)
+	}
+}
+
+// The demo's server also has a database for the reader's own replicas.
+func TestCommandThatCausesAPageSparesOtherDatabases(t *testing.T) {
+	t.Parallel()
+	demo := pgtest.Database(t)
+	ended, spared := demo.Connect(t), pgtest.Database(t).Connect(t)
+	for _, conn := range []*pgx.Conn{ended, spared} {
+		if _, err := conn.Exec(t.Context(), "SELECT pg_advisory_lock(1886156915, 1)"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	command := replace(t, block(t, "docs/alerts.md", "sh", "pg_terminate_backend"), "pg_sleep(60)", "pg_sleep(0)")
+	shellIn(t, root, append(os.Environ(), "DSN="+demo.DSN), command)
+	if here, there := ended.Ping(t.Context()), spared.Ping(t.Context()); here == nil || there != nil {
+		t.Errorf("the holder in the demo's database: %v; in another: %v; want only the first to end", here, there)
 	}
 }
 
