@@ -31,8 +31,8 @@ func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown := regexp.MustCompile(`(echo .*\|\s+)?kubectl -n YOUR-NAMESPACE exec (?:-i )?deploy/leader-exporter -- ` +
-		"/usr/bin/leader-exporter( [^`\n]+)")
+	shown := regexp.MustCompile(`(echo .*\|\s+)?kubectl -n YOUR-EXPORTER-NAMESPACE exec (?:-i )?` +
+		`deploy/leader-exporter -- (?:\\\n +)?` + "/usr/bin/leader-exporter( [^`\n]+)")
 	for _, file := range append(files, "../../docs/install.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {

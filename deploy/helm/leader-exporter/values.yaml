@@ -6,6 +6,7 @@
 
 # The exporter's configuration file. List more targets to watch more servers. All keys:
 # docs/configuration.md#the-exporters-file
+# Helm replaces a list as a whole, also with --set. So give each target in full.
 config:
   targets:
     - name: default
@@ -105,7 +106,7 @@ prometheusRule:
   groupWait: 30s # of Alertmanager
 
   # For each alert, such as {team: payments}. Unless you set namespace here, an alert gets that of its replicas, or
-  # else that of its exporter.
+  # else that of its exporter. A severity here replaces that of every alert, also of those that page.
   additionalRuleLabels: {}
   additionalRuleAnnotations: {}
   # The address of your copy of docs/runbooks. Default: this project's repository, which is not published yet.
