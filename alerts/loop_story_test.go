@@ -119,9 +119,15 @@ func (s loopStory) play(p process, row int, export func(name, labels string, min
 		row = p.lives[0] + s.every
 	}
 	l := loopState{due: row, next: row}
+	hasRow := !job
 	for minute := p.lives[0]; minute < p.lives[1]; minute++ {
 		leads := p.leads.has(minute)
 		s.step(&l, minute, leads)
+		hasRow = hasRow || leads && !s.unstarted && !s.rowFails.has(minute)
+		due := l.due
+		if !hasRow {
+			due = p.lives[0]
+		}
 		export("leader", "", minute, map[bool]int{true: 1}[leads])
 		metric := func(present bool, name, labels string, value int) {
 			if present && !p.removed {
@@ -132,7 +138,7 @@ func (s loopStory) play(p process, row int, export func(name, labels string, min
 		metric(true, "ticks_total", `,result="ok"`, l.ok)
 		metric(true, "ticks_total", `,result="error"`, l.failed)
 		metric(l.ok > 0, "last_success_timestamp_seconds", "", l.success*seconds)
-		metric(!p.old && (!job || leads), "due_timestamp_seconds", "", l.due*seconds)
+		metric(!p.old && (!job || leads), "due_timestamp_seconds", "", due*seconds)
 		metric(!p.old && !job, "interval_seconds", "", s.every*seconds)
 		metric(s.timeout > 0, "timeout_seconds", "", s.timeout*seconds)
 		metric(job, "missed_total", "", 0)

@@ -91,8 +91,12 @@ func jobStories() []loopStory {
 		{name: "healthy job of 20 minutes", takes: 20, timeout: 30, grafana: true},
 		{name: "new leader starts a long job at once", takes: 40, timeout: 45, processes: leaders(30, end)},
 		{name: "row was unreadable before a long run", takes: 40, timeout: 45, rowFails: span{2, 10}},
-		{name: "row is never readable", rowFails: span{0, end}, alert: "Failing", fires: span{40, end}},
-		{name: "job is never started", unstarted: true, alert: "Overdue", fires: span{40, end}},
+		{name: "row is never readable", rowFails: span{0, end}, alert: "Failing", fires: span{20, end}},
+		{
+			name: "rollout before the due time cannot read the row", rowFails: span{10, end}, processes: leaders(0, 10, end),
+			alert: "Failing", fires: span{30, end},
+		},
+		{name: "job is never started", unstarted: true, alert: "Overdue", fires: span{20, end}},
 		{name: "job hangs", takes: day, alert: "Stalled", fires: span{40, end}},
 		{
 			name: "restarts cut each run short", takes: 14, processes: leaders(0, 30, 40, 50, 60, 70, 80, end),

@@ -89,10 +89,13 @@ func newJob(j *Job) (_ *Job, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("schedule: new job %q: %w", c.Name, err)
 	}
-	due := j.calendar.next(time.Now())
-	j.due.Store(&due) // so that a job whose Run is never called is overdue too
+	// The job is due until its row says otherwise. With the next due time instead, each restart would hide a job that
+	// cannot use its table, or whose Run is never called.
+	now := time.Now()
+	j.due.Store(&now)
+	next := j.calendar.next(now)
 	j.runner.Logger, j.runner.Timeout = cmp.Or(c.Logger, slog.Default()), c.Timeout
-	j.runner.Every = j.calendar.next(due).Sub(due)
+	j.runner.Every = j.calendar.next(next).Sub(next)
 	j.runner.AddPasses(0, c.Timeout, func() (time.Time, bool) { return *j.due.Load(), c.Leader.IsLeader() })
 	j.runner.Missed(0)
 	return j, nil

@@ -28,7 +28,7 @@ type Job struct {
 	inside   func(context.Context, pgx.Tx, time.Time) error // of NewTx
 	outside  func(context.Context, time.Time) error         // of New
 	busy     atomic.Bool                                    // Run is active
-	due      atomic.Pointer[time.Time]                      // as last read
+	due      atomic.Pointer[time.Time]                      // as last read; before that, when the job was created
 
 	// Only Run uses these.
 	table     string    // with its schema, quoted; empty until it was found

@@ -278,3 +278,37 @@ func TestDueTimeBeyondTheSpecIsReported(t *testing.T) {
 		t.Errorf("due at %f", due)
 	}
 }
+
+// S7: A restart does not put off a job without a usable row. The row's due time applies after the repair.
+func TestJobIsDueUntilItHasAUsableRow(t *testing.T) {
+	t.Parallel()
+	const grant = "; GRANT ALL ON plexsphere_schedule TO PUBLIC"
+	spec := farDaily()
+	farAhead := `; INSERT INTO plexsphere_schedule
+		VALUES ('1886156915/1', 'invoices', '` + spec + `', 'UTC', now() + '1 year')`
+	for name, test := range map[string]struct{ fault, log string }{
+		"no table":         {"", "run schedule.TableSQL"},
+		"may not read":     {schedule.TableSQL, "read due time"},
+		"may not insert":   {schedule.TableSQL + "; GRANT SELECT ON plexsphere_schedule TO PUBLIC", "write due time"},
+		"row is far ahead": {schedule.TableSQL + grant + farAhead, "waits longer than its spec allows"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			db := database(t)
+			execute(t, db, "REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER "+db.Name+"; "+test.fault)
+			r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", spec).run(t, record)
+			dueIn := func() float64 { return r.metric("due_timestamp_seconds", "invoices") - float64(time.Now().Unix()) }
+			r.awaitLog(t, test.log)
+			if seconds := dueIn(); seconds > 1 || seconds < -3600 {
+				t.Errorf("due in %.0f seconds, want since the start", seconds)
+			}
+			if name == "row is far ahead" { // the next look comes in a minute
+				return
+			}
+			execute(t, db, schedule.TableSQL+grant)
+			pgtest.Eventually(t, maxWait, "the job is due in hours", func() (bool, string) {
+				return dueIn() > 3600, strings.Join(r.logs.With(""), "\n")
+			})
+		})
+	}
+}
