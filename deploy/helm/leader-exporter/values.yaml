@@ -15,6 +15,8 @@ config:
       # one fits deploy/kubernetes/replicas.podmonitor.yaml in the exporter's namespace. If you list targets yourself,
       # set it for each of them. No two deployments may share a value, not even in different clusters.
       labels: {deployment: "${POD_NAMESPACE}/api"}
+      # If your replicas set an Election, name it here. Otherwise the default one has no leader, which pages.
+      # locks: [{election: NAME}]
 
 # Existing Secrets. Each of their keys becomes a file: /run/secrets/SECRET/KEY.
 secrets: [leader-exporter]
