@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/plexsphere/leader-exporter/internal/calendar"
 	"github.com/plexsphere/leader-exporter/internal/pass"
 	"github.com/plexsphere/leader-exporter/loop"
 )
@@ -85,7 +86,7 @@ func New(cfg Config, work func(ctx context.Context, due time.Time) error) (*Job,
 func newJob(j *Job) (_ *Job, err error) {
 	c := &j.config
 	c.Spec, c.Location = strings.Join(strings.Fields(c.Spec), " "), cmp.Or(c.Location, time.UTC)
-	if j.calendar, err = parse(c.Spec, c.Location); err != nil {
+	if j.calendar, err = calendar.Parse(c.Spec, c.Location); err != nil {
 		err = fmt.Errorf("Config.Spec %q: %w", c.Spec, err)
 	}
 	if err = errors.Join(err, j.validate()); err == nil {
@@ -99,12 +100,12 @@ func newJob(j *Job) (_ *Job, err error) {
 	now := time.Now()
 	j.created = now
 	j.due.Store(&now)
-	next := j.calendar.next(now)
+	next := j.calendar.Next(now)
 	j.runner.Logger, j.runner.Timeout = cmp.Or(c.Logger, slog.Default()), c.Timeout
-	j.runner.Every = j.calendar.next(next).Sub(next)
+	j.runner.Every = j.calendar.Next(next).Sub(next)
 	j.runner.AddPasses(0, c.Timeout, func() (time.Time, bool) { return *j.due.Load(), c.Leader.IsLeader() })
 	j.runner.Missed(0)
-	if reason := j.calendar.ambiguity(c.Spec); reason != "" {
+	if reason := j.calendar.Ambiguity(c.Spec); reason != "" {
 		j.runner.Logger.WarnContext(context.Background(), "background job has an ambiguous spec",
 			slog.String("loop", c.Name), slog.String("spec", c.Spec), slog.String("reason", reason))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/plexsphere/leader-exporter/internal/calendar"
 	"github.com/plexsphere/leader-exporter/internal/pass"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -20,7 +21,7 @@ import (
 // fails is no reason to send its replica no requests.
 type Job struct {
 	config   Config
-	calendar calendar
+	calendar calendar.Calendar
 	runner   pass.Runner
 	inside   func(context.Context, pgx.Tx, time.Time) error // of NewTx
 	outside  func(context.Context, time.Time) error         // of New
@@ -101,7 +102,7 @@ func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
 	if j.seen = (sight{}); exists {
 		j.seen = sight{r.due, r.attempt.commanded, now, time.Now()}
 	}
-	isTooFar := exists && j.hasSpec(r) && r.due.After(j.calendar.next(j.calendar.next(now)))
+	isTooFar := exists && j.hasSpec(r) && r.due.After(j.calendar.Next(j.calendar.Next(now)))
 	if isTooFar { // the metric becomes overdue
 		j.runner.Logger.WarnContext(term, "background job waits longer than its spec allows",
 			slog.String("loop", j.config.Name), slog.Time("due", r.due))

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/plexsphere/leader-exporter/internal/calendar"
 )
 
 // DB is a *pgxpool.Pool or a *pgx.Conn to the database of the jobs.
@@ -66,35 +68,18 @@ func Skip(ctx context.Context, db DB, job Ref) (next time.Time, err error) {
 			return fmt.Errorf("nothing is due before %s: to drop that run, pause the job, and skip it when it is due",
 				o.due.UTC().Format(time.RFC3339))
 		}
-		c, err := storedCalendar(o.spec, o.zone)
+		c, err := calendar.Stored(o.spec, o.zone)
 		if err != nil {
 			return err
 		}
-		next = c.next(o.now)
+		next = c.Next(o.now)
 		return o.exec(ctx, `UPDATE %s SET next_due = $3, missed = missed + $4`, o.tables.DueTimes,
-			next, 1+c.count(o.due, o.now))
+			next, 1+c.Count(o.due, o.now))
 	})
 	if err != nil {
 		return time.Time{}, err
 	}
 	return next, nil
-}
-
-// storedCalendar returns the calendar of a row. It never guesses the zone, because a wrong one could repeat a run.
-func storedCalendar(spec, zoneName string) (calendar, error) {
-	zone, errZone := time.LoadLocation(zoneName)
-	if errZone != nil || zoneName == "" || zoneName == "Local" { // only the leader knows what these two mean
-		zone = nil
-	}
-	c, err := parse(spec, zone)
-	switch {
-	case err != nil:
-		return c, fmt.Errorf("the stored spec %q: %w", spec, err)
-	case zone == nil && c.wall != nil:
-		return c, fmt.Errorf("the stored time zone %q is unknown here: give the job a zone such as Europe/Berlin", zoneName)
-	default:
-		return c, nil
-	}
 }
 
 // Pause keeps the job from starting for the duration d, which must be positive, and returns when the pause ends. It

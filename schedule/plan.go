@@ -3,6 +3,8 @@ package schedule
 import (
 	"cmp"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/calendar"
 )
 
 func (j *Job) hasSpec(r row) bool {
@@ -10,12 +12,12 @@ func (j *Job) hasSpec(r row) bool {
 }
 
 // calendarOf returns the calendar by which the row was planned, as far as this replica can read it.
-func (j *Job) calendarOf(r row) calendar {
+func (j *Job) calendarOf(r row) calendar.Calendar {
 	if j.hasSpec(r) {
 		return j.calendar
 	}
 	zone, _ := time.LoadLocation(r.zone)
-	if old, err := parse(r.spec, cmp.Or(zone, j.config.Location)); err == nil {
+	if old, err := calendar.Parse(r.spec, cmp.Or(zone, j.config.Location)); err == nil {
 		return old
 	}
 	return j.calendar
@@ -28,17 +30,24 @@ func (j *Job) plan(r row, now time.Time) row {
 	case r.due.IsZero() && !j.planned.IsZero(): // the row has vanished, and nobody else can have run its due time
 		r.due = j.planned
 	case r.due.IsZero():
-		r.due = j.calendar.next(j.countFrom(now))
+		r.due = j.calendar.Next(j.countFrom(now))
 	case r.lastDue.IsZero(): // no period has had its run yet
-		r.due = j.calendar.next(now)
+		r.due = j.calendar.Next(now)
 	default:
 		if !r.due.After(now) {
-			r.due = old.next(now)
+			r.due = old.Next(now)
 		}
 		if !j.hasSpec(r) {
-			r.due = j.calendar.replan(old, r.due, later(r.lastDue, now))
+			r.due = j.calendar.Replan(old, r.due, later(r.lastDue, now))
 		}
 	}
 	r.spec, r.zone = j.config.Spec, j.config.Location.String()
 	return r
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }

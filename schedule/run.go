@@ -97,7 +97,7 @@ func (j *Job) run(term context.Context, r row, now time.Time) (err error) {
 	next := r
 	next.lastDue, next.lastSuccess = due, now
 	next = j.plan(next, now)
-	next.missed += j.calendarOf(r).count(due, now)
+	next.missed += j.calendarOf(r).Count(due, now)
 	if j.inside != nil {
 		panicked, err = j.runner.Call(term, func(ctx context.Context) error {
 			return j.write(ctx, r, next, func(tx pgx.Tx) error { return j.inside(ctx, tx, due) })

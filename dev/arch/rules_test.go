@@ -82,7 +82,7 @@ func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
 			[]string{"leader"},
 			[]string{"R1", "L1"},
 		},
-		{[]string{rules + "scheduled jobs"}, "S", []string{"schedule"}, []string{"S1"}},
+		{[]string{rules + "scheduled jobs"}, "S", []string{"schedule", "internal/calendar"}, []string{"S1"}},
 		{
 			[]string{rules + "workers", rules + "loops", "docs/maintainers/README.md#Cases of loops"},
 			"WTL",

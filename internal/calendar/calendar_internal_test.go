@@ -1,4 +1,4 @@
-package schedule
+package calendar
 
 import (
 	"errors"
@@ -10,10 +10,10 @@ import (
 	_ "time/tzdata"
 )
 
-func calendarOf(t *testing.T, spec, zone string) calendar {
+func calendarOf(t *testing.T, spec, zone string) Calendar {
 	t.Helper()
 	location, errZone := time.LoadLocation(zone)
-	c, err := parse(spec, location)
+	c, err := Parse(spec, location)
 	if err := errors.Join(errZone, err); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestDueTimesFollowTheLocalClock(t *testing.T) {
 				}
 				soon := previous.Add(time.Duration(random.Int64N(int64(min(2*time.Hour, at.Sub(previous))))))
 				for _, after := range []time.Time{previous, soon, at.Add(-1)} {
-					if got := c.next(after); !got.Equal(at) {
+					if got := c.Next(after); !got.Equal(at) {
 						t.Fatalf("%q in %s, after %v: %v, want %v", spec, zone, after, got.In(c.zone), at)
 					}
 				}
@@ -69,57 +69,9 @@ func TestSpecs(t *testing.T) {
 		"0 0 * * 7": "2027-01-03 00:00:00", "0 0 15 * MON": "2027-01-04 00:00:00", "0 0 29 2 *": "2028-02-29 00:00:00",
 	} {
 		c := calendarOf(t, spec, "UTC")
-		due := c.next(after)
-		if got, n := due.UTC().Format(time.DateTime), c.count(after, c.next(due)); got != want || n != 2 {
+		due := c.Next(after)
+		if got, n := due.UTC().Format(time.DateTime), c.Count(after, c.Next(due)); got != want || n != 2 {
 			t.Errorf("%q: %s, want %s; counted %d of 2", spec, got, want, n)
-		}
-	}
-}
-
-// S6: While replicas with two hours for a daily job lead in turn, it runs once on each day.
-func TestDailyJobRunsOnceADayWhileItsSpecChanges(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
-	var jobs []*Job
-	for _, spec := range []string{"30 2 * * *", "0 17 * * *"} {
-		c := calendarOf(t, spec, "Europe/Berlin")
-		jobs = append(jobs, &Job{config: Config{Spec: spec, Location: c.zone}, calendar: c})
-	}
-	now := time.Date(2027, time.January, 1, 0, 0, 0, 0, jobs[0].calendar.zone)
-	r := row{spec: "30 2 * * *", zone: "Europe/Berlin", due: jobs[0].calendar.next(now), lastDue: now.AddDate(0, 0, -1)}
-	for j, runs := jobs[0], 0; now.Year() == 2027; now = now.Add(time.Hour) {
-		if random.IntN(6) == 0 {
-			j = jobs[random.IntN(2)]
-		}
-		if !j.hasSpec(r) && r.due.After(now) {
-			r = j.plan(r, now)
-		}
-		if !r.due.After(now) {
-			r.lastDue = r.due
-			r, runs = j.plan(r, now), runs+1
-		}
-		if now.Hour() == 23 && runs != now.YearDay() {
-			t.Fatalf("%d runs until %v", runs, now)
-		}
-	}
-}
-
-// S6: A job that moves within its day, week or month runs once in each.
-func TestChangedSpecKeepsOneRunInEachPeriod(t *testing.T) {
-	at := func(text string) time.Time { parsed, _ := time.Parse("2006-01-02 15", "2027-"+text); return parsed }
-	for _, c := range [][4]string{ // old spec, its due time, new spec, next due time; on Friday, 25 June, at 4:00
-		{"0 3 28 * *", "06-28 03", "0 3 20 * *", "06-20 03"},
-		{"0 3 24 * *", "07-24 03", "0 3 26 * *", "07-26 03"},
-		{"0 3 * * 4", "07-01 03", "0 3 * * 6", "07-03 03"},
-		{"0 3 * * *", "06-24 03", "0 5 * * *", "06-26 05"},
-		{"0 23 * * *", "06-24 23", "0 2 * * *", "06-25 02"},
-		{"0 3 * * *", "06-26 03", "0 5 * * 1-5", "06-28 05"},
-		{"0 3 * * 1", "06-28 03", "0 5 * * *", "06-25 05"},
-		{"0 3 * * *", "06-26 03", "@hourly", "06-25 05"},
-	} {
-		j := &Job{config: Config{Spec: c[2], Location: time.UTC}, calendar: calendarOf(t, c[2], "UTC")}
-		stored := row{spec: c[0], zone: "UTC", due: at(c[1]), lastDue: at("05-01 03")}
-		if got := j.plan(stored, at("06-25 04")).due; !got.Equal(at(c[3])) {
-			t.Errorf("%q: %v", c, got)
 		}
 	}
 }

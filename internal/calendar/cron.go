@@ -1,4 +1,4 @@
-package schedule
+package calendar
 
 import (
 	"errors"
@@ -46,8 +46,8 @@ func nextWall(wall *cron.SpecSchedule, after time.Time) time.Time {
 	return wall.Next(after.AddDate(5, 0, 0))
 }
 
-// ambiguity says how an earlier release or a crontab reads the spec differently. It is empty if they agree.
-func (c calendar) ambiguity(spec string) string {
+// Ambiguity says how an earlier release or a crontab reads the spec differently. It is empty if they agree.
+func (c Calendar) Ambiguity(spec string) string {
 	const star, sunday, allDays = 1 << 63, 1, 1<<32 - 2 // in the sets of cron.SpecSchedule
 	fields := strings.Fields(spec)
 	if c.wall == nil || len(fields) != len(cronFields()) {

@@ -1,4 +1,4 @@
-package schedule
+package calendar
 
 import (
 	"fmt"
@@ -45,7 +45,7 @@ func TestDueTimesAreThoseOfKubernetes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ours, err := parse(spec, time.UTC)
+		ours, err := Parse(spec, time.UTC)
 		for range 20 {
 			after := time.Unix(1_800_000_000+random.Int64N(1e9), 0).UTC()
 			want := theirs.Next(after)
@@ -55,7 +55,7 @@ func TestDueTimesAreThoseOfKubernetes(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%q: %v", spec, err)
 			}
-			if got, next := ours.next(after), ours.next(want); !got.Equal(want) || !next.Equal(theirs.Next(want)) {
+			if got, next := ours.Next(after), ours.Next(want); !got.Equal(want) || !next.Equal(theirs.Next(want)) {
 				t.Fatalf("%q after %v: %v and %v, want %v and %v", spec, after, got, next, want, theirs.Next(want))
 			}
 		}
@@ -73,9 +73,9 @@ func TestSpecsBeyondKubernetesKeepTheirMeaning(t *testing.T) {
 		"0 0 30-0 * *": "0 0 30,31 * *", "0 0 40-2 * 1": "0 0 * * 1",
 	} {
 		got, want := calendarOf(t, spec, "UTC"), calendarOf(t, same, "UTC")
-		for at := time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC); at.Year() == 2027; at = want.next(at) {
-			if !got.next(at).Equal(want.next(at)) {
-				t.Fatalf("%q after %v: %v, want %v", spec, at, got.next(at), want.next(at))
+		for at := time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC); at.Year() == 2027; at = want.Next(at) {
+			if !got.Next(at).Equal(want.Next(at)) {
+				t.Fatalf("%q after %v: %v, want %v", spec, at, got.Next(at), want.Next(at))
 			}
 		}
 	}
@@ -83,7 +83,7 @@ func TestSpecsBeyondKubernetesKeepTheirMeaning(t *testing.T) {
 
 func TestLeapDayIsFoundAcrossACentury(t *testing.T) {
 	after := time.Date(2096, time.March, 1, 0, 0, 0, 0, time.UTC)
-	if got := calendarOf(t, "0 0 29 2 *", "UTC").next(after); got.Year() != 2104 {
+	if got := calendarOf(t, "0 0 29 2 *", "UTC").Next(after); got.Year() != 2104 {
 		t.Error(got)
 	}
 }

@@ -1,7 +1,9 @@
-package schedule
+// Package calendar computes the due times of a scheduled job from its spec and time zone.
+package calendar
 
 import (
 	"errors"
+	"fmt"
 	"math/bits"
 	"strings"
 	"time"
@@ -9,41 +11,59 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// calendar computes due times.
-type calendar struct {
+// Calendar has the due times of one spec. It does not change.
+type Calendar struct {
 	every time.Duration      // of @every
 	wall  *cron.SpecSchedule // otherwise; it gets and returns local times as if they were in UTC
 	zone  *time.Location
 }
 
-func parse(spec string, zone *time.Location) (calendar, error) {
+// Parse reads a spec as schedule.Config describes it.
+func Parse(spec string, zone *time.Location) (Calendar, error) {
 	if text, ok := strings.CutPrefix(spec, "@every "); ok {
 		every, err := time.ParseDuration(text)
 		if err == nil && (every <= 0 || every%time.Millisecond != 0) {
 			err = errors.New("the period must be a positive number of milliseconds")
 		}
-		return calendar{every: every, zone: zone}, err
+		return Calendar{every: every, zone: zone}, err
 	}
 	if strings.Contains(spec, "TZ=") {
-		return calendar{}, errors.New("set the time zone with background.In, or in schedule.Config.Location")
+		return Calendar{}, errors.New("set the time zone with background.In, or in schedule.Config.Location")
 	}
 	wall, err := parseCron(spec)
-	return calendar{wall: wall, zone: zone}, err
+	return Calendar{wall: wall, zone: zone}, err
+}
+
+// Stored returns the calendar of a row. It never guesses the zone, because a wrong one could repeat a run.
+func Stored(spec, zoneName string) (Calendar, error) {
+	zone, errZone := time.LoadLocation(zoneName)
+	if errZone != nil || zoneName == "" || zoneName == "Local" { // only the leader knows what these two mean
+		zone = nil
+	}
+	c, err := Parse(spec, zone)
+	switch {
+	case err != nil:
+		return c, fmt.Errorf("the stored spec %q: %w", spec, err)
+	case zone == nil && c.wall != nil:
+		return c, fmt.Errorf("the stored time zone %q is unknown here: give the job a zone such as Europe/Berlin", zoneName)
+	default:
+		return c, nil
+	}
 }
 
 // perDay returns in how many hours of a day, and in how many minutes of those, a job is due.
-func (c calendar) perDay() (hours, minutes int) {
+func (c Calendar) perDay() (hours, minutes int) {
 	if c.wall == nil {
 		return 0, 0
 	}
 	return bits.OnesCount64(c.wall.Hour & (1<<24 - 1)), bits.OnesCount64(c.wall.Minute & (1<<60 - 1))
 }
 
-// next returns the first due time that is later than after.
+// Next returns the first due time that is later than after.
 //
 // When the clocks change, a job that runs in every hour goes by the time that passes. For any other job, each local
 // time counts once: a repeated one at its first occurrence, and a missing one at the change.
-func (c calendar) next(after time.Time) time.Time {
+func (c Calendar) Next(after time.Time) time.Time {
 	if c.wall == nil {
 		period := c.every.Milliseconds()
 		return time.UnixMilli((after.UnixMilli()/period + 1) * period)
@@ -70,32 +90,32 @@ func (c calendar) next(after time.Time) time.Time {
 	}
 }
 
-func (c calendar) offset(at time.Time) time.Duration {
+func (c Calendar) offset(at time.Time) time.Duration {
 	_, seconds := at.In(c.zone).Zone()
 	return time.Duration(seconds) * time.Second
 }
 
-// count returns the number of due times that are later than after, and not later than until. Of a cron spec it counts
+// Count returns the number of due times that are later than after, and not later than until. Of a cron spec it counts
 // at most a million.
-func (c calendar) count(after, until time.Time) (n int64) {
+func (c Calendar) Count(after, until time.Time) (n int64) {
 	if c.wall == nil {
 		return until.UnixMilli()/c.every.Milliseconds() - after.UnixMilli()/c.every.Milliseconds()
 	}
-	for due := c.next(after); !due.After(until) && n < 1_000_000; due = c.next(due) {
+	for due := c.Next(after); !due.After(until) && n < 1_000_000; due = c.Next(due) {
 		n++
 	}
 	return n
 }
 
-// replan returns the first due time of a job that had the calendar old, by which it was next due at planned.
+// Replan returns the first due time of a job that had the calendar old, by which it was next due at planned.
 //
 // If a daily, weekly or monthly job moves within its period, the result is in the period of planned, even if it has
 // passed. So no period has two runs or none.
-func (c calendar) replan(old calendar, planned, now time.Time) time.Time {
+func (c Calendar) Replan(old Calendar, planned, now time.Time) time.Time {
 	hours, minutes := c.perDay()
 	oldHours, oldMinutes := old.perDay()
 	if hours*minutes*oldHours*oldMinutes != 1 || c.wall.Month != old.wall.Month {
-		return c.next(now)
+		return c.Next(now)
 	}
 	single := func(a, b uint64) bool { return bits.OnesCount64(a) == 1 && bits.OnesCount64(b) == 1 }
 	date := func(at time.Time, zone *time.Location) string { return at.In(zone).Format(time.DateOnly) }
@@ -106,14 +126,14 @@ func (c calendar) replan(old calendar, planned, now time.Time) time.Time {
 	case sameDays && single(c.wall.Dow, old.wall.Dow) && !sameWeekdays:
 		first = first.AddDate(0, 0, -int(first.Weekday()))
 	case (!sameDays || !sameWeekdays) && date(planned, old.zone) != date(now, old.zone):
-		if date(old.next(now.Add(-24*time.Hour)), old.zone) != date(now, old.zone) { // it has not run today
-			return c.next(now)
+		if date(old.Next(now.Add(-24*time.Hour)), old.zone) != date(now, old.zone) { // it has not run today
+			return c.Next(now)
 		}
 		first = now.Add(c.offset(now)).UTC().AddDate(0, 0, 1)
 	}
-	due := c.next(first.AddDate(0, 0, -2))
+	due := c.Next(first.AddDate(0, 0, -2))
 	for date(due, c.zone) < date(first, time.UTC) {
-		due = c.next(due)
+		due = c.Next(due)
 	}
 	return due
 }
