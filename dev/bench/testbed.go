@@ -25,7 +25,7 @@ const (
 	ours             = "leader-exporter"
 	sqlExporter      = "sql_exporter"
 	postgresExporter = "postgres_exporter"
-	releaseCommit    = "5bc919b"
+	releaseCommit    = "d6e2bae"
 	released         = "release " + releaseCommit
 )
 
