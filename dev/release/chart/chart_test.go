@@ -182,7 +182,7 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"--set=image.repository=a.example:1/me:2": "has a tag or a digest",
 		"--set=image.digest=latest":               "at '/image/digest'",
 		"--set=image.pullPolicy=always":           "at '/image/pullPolicy'",
-		"--set=global.imagePullSecrets=registry":  "at '/global/imagePullSecrets'",
+		"--set=image.repository=me:2@sha256":      "has a tag or a digest",
 		"--set=namespaceOverride=My_Team":         "at '/namespaceOverride'",
 		"--set=pod.securityContext.runAsUser=0":   "at '/pod'",
 		"--set=serviceMonitor=true":               "at '/serviceMonitor'",

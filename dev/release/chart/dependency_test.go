@@ -81,6 +81,7 @@ func TestGlobalRegistryAppliesOnlyToTheDefaultImage(t *testing.T) {
 	folder := parent(t, chart, `{image: {tag: "1"}}`, "a")
 	for value, want := range map[string]string{
 		"global.imageRegistry=":                                  "ghcr.io/plexsphere/leader-exporter:1",
+		"global.imageRegistry=true":                              "ghcr.io/plexsphere/leader-exporter:1",
 		"a.image.digest=" + digest:                               "mirror.example/plexsphere/leader-exporter:1@" + digest,
 		"a.image.repository=ghcr.io/me/exporter":                 "ghcr.io/me/exporter:1",
 		"a.image.repository=me/exporter":                         "me/exporter:1",
@@ -103,6 +104,32 @@ func TestPodGetsGlobalPullSecretsAndItsOwn(t *testing.T) {
 		pod := find[*apps.Deployment](t, template(t, "shop", parent(t, chart, own, "a"), global)).Spec.Template.Spec
 		if diff := cmp.Diff(want, pod.ImagePullSecrets); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", own, diff)
+		}
+	}
+}
+
+func TestRepositoryAndTagCanNameADigest(t *testing.T) {
+	t.Parallel()
+	hash := strings.Repeat("ab", 32)
+	objects := decode(t, render(t, "--set=image.repository=r.example/le:1.0@sha256,image.tag="+hash))
+	got := find[*apps.Deployment](t, objects).Spec.Template.Spec.Containers[0].Image
+	if want := "r.example/le:1.0@sha256:" + hash; got != want {
+		t.Errorf("the image is %s, want %s", got, want)
+	}
+}
+
+// The other charts of a release decide about the form of a global value.
+func TestGlobalPullSecretsMayHaveAnyForm(t *testing.T) {
+	t.Parallel()
+	folder := parent(t, chart, "{}", "a")
+	one := []core.LocalObjectReference{{Name: "one"}}
+	for value, want := range map[string][]core.LocalObjectReference{
+		`one`: one, `[one, "", null, {secret: other}]`: one,
+		`""`: nil, `null`: nil, `true`: nil, `{enabled: true}`: nil,
+	} {
+		objects := template(t, "shop", folder, "--values="+write(t, "global: {imagePullSecrets: "+value+"}"))
+		if diff := cmp.Diff(want, find[*apps.Deployment](t, objects).Spec.Template.Spec.ImagePullSecrets); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", value, diff)
 		}
 	}
 }
