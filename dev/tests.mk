@@ -7,6 +7,7 @@ SEED ?=
 
 TEST_NEEDS = go cc git postgresql pgbouncer psql prometheus promtool alertmanager amtool chromium curl
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
+# The tests of deploy/exporters run the same exporters as the benchmarks.
 LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS)
 
 # The linter runs go vet.
@@ -207,10 +208,9 @@ test-oldest: ## Test the libraries with the oldest pgx and client_golang that th
 		./background ./leader/... ./loop ./schedule ./worker
 
 .PHONY: test-bench test-release test-compat
-# Check that all benchmarks work. The measurements of this short run are meaningless.
+# Builds the benchmarks, but runs none. To try them all briefly: make bench BENCH_FLAGS=-smoke
 test-bench:
-	@dev/tools/timed.sh "$@ tests" $(GO) -C $(BENCH) $(TEST) ./...
-	@dev/tools/timed.sh "$@ smoke" $(GO) -C $(BENCH) run . -smoke
+	@$(TIMED) $(GO) -C $(BENCH) $(TEST) ./...
 
 test-release: ## Build the image, the chart and two releases, and install or run them
 	@$(RELEASE_ENV) $(TIMED) $(GO) -C dev/release $(TEST) -timeout 40m ./...

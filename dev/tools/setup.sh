@@ -11,7 +11,7 @@
 #   patroni, etcd, haproxy  for a failover cluster
 #   psql, prometheus, promtool, amtool, chromium, curl, git
 #   mkdocs      MkDocs with the theme Material, for the website
-#   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks
+#   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks and the tests of deploy/exporters
 #   npm         for the plugin
 #   micromamba  for dev/tools/postgres.sh and dev/tools/kubernetes.sh
 #   lintian, rpm, mmdebstrap, systemd-nspawn  to test the packages
