@@ -38,7 +38,8 @@ type Config struct {
 	// Logger receives the log lines of the election and of all work. Nil means slog.Default().
 	Logger *slog.Logger
 
-	// Registerer receives the metrics, which the alerts need. Nil means prometheus.DefaultRegisterer.
+	// Registerer receives the metrics, which the alerts need. Nil means prometheus.DefaultRegisterer. Run
+	// then logs a warning if nobody has read that registry after 15 minutes.
 	Registerer prometheus.Registerer
 
 	// Drain is how long running passes and jobs may go on after the context of Run has ended. Zero means 20 seconds. A
@@ -61,6 +62,8 @@ type Runner struct {
 	elector    *leader.Elector // nil with Config.Leader
 	supervisor *worker.Supervisor
 
+	usesDefaultRegistry bool
+
 	mu         sync.Mutex // guards the fields below
 	names      map[string]bool
 	probes     map[string]func(context.Context) error
@@ -74,7 +77,8 @@ type Runner struct {
 // the Registerer refuses a metric.
 func New(cfg Config) (_ *Runner, err error) {
 	cfg.Logger, cfg.Drain = cmp.Or(cfg.Logger, slog.Default()), cmp.Or(cfg.Drain, 20*time.Second)
-	if cfg.Registerer == nil {
+	usesDefaultRegistry := cfg.Registerer == nil
+	if usesDefaultRegistry {
 		cfg.Registerer = prometheus.DefaultRegisterer
 	}
 	w := &cfg.Workers
@@ -82,7 +86,7 @@ func New(cfg Config) (_ *Runner, err error) {
 	if w.Registerer == nil {
 		w.Registerer = cfg.Registerer
 	}
-	r := &Runner{config: cfg, names: map[string]bool{}}
+	r := &Runner{config: cfg, names: map[string]bool{}, usesDefaultRegistry: usesDefaultRegistry}
 	if r.supervisor, err = worker.New(cfg.Workers); err != nil {
 		return nil, fmt.Errorf("background: %w", err)
 	}
@@ -130,6 +134,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	if err := r.start(); err != nil {
 		return err
 	}
+	defer r.warnIfUnread(ctx)()
 	if r.elector != nil {
 		ctx = r.elector.WithDrain(ctx, r.config.Drain)
 	}
