@@ -26,7 +26,7 @@ type settings struct {
 }
 
 // Timeout ends the context of each pass or run after this time. By default there is no limit. Set it if healthy work
-// takes more than ten minutes, so that no alert calls it stalled.
+// takes more than 15 minutes, so that no alert calls it stalled.
 func Timeout(limit time.Duration) Option {
 	return Option{"Timeout", func(s *settings) error {
 		if s.timeout = max(limit, 0); limit != 0 && limit < time.Millisecond {

@@ -48,7 +48,7 @@ type Config struct {
 	Registerer prometheus.Registerer
 
 	// Timeout ends the context of a Ticker's pass after this time. Zero and negative values mean no limit. Set it if a
-	// healthy pass takes more than ten minutes, so that it is not reported as stalled. A WhileLeader ignores it.
+	// healthy pass takes more than 15 minutes, so that it is not reported as stalled. A WhileLeader ignores it.
 	Timeout time.Duration
 }
 

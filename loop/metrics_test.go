@@ -1,6 +1,7 @@
 package loop_test
 
 import (
+	"context"
 	"os"
 	"regexp"
 	"strings"
@@ -104,5 +105,46 @@ func TestFailuresCountUntilTheWorkIsNoLongerDue(t *testing.T) {
 		r.elector.Lose()
 		pass(every)
 		require("on a standby", 0, 4*every)
+	})
+}
+
+// T12: The gauges show the worst of the running loops that share a name. One that has stopped no longer counts.
+func TestLoopsOfOneNameDoNotHideEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, start := newRig(), float64(time.Now().Unix())
+		r.elector.Lead()
+		run := func(timeout time.Duration, work func(context.Context) error) (stop func()) {
+			cfg := r.config()
+			cfg.Timeout = timeout
+			ticker, err := loop.NewTicker(cfg, work)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ctx, stop := context.WithCancel(t.Context())
+			go func() { _ = ticker.Run(ctx) }()
+			return stop
+		}
+		require := func(when string, want map[string]float64) {
+			t.Helper()
+			for name, value := range want {
+				if got := r.family(t, name).GetMetric()[0].GetGauge().GetValue(); got != value {
+					t.Errorf("%s: %s is %v, want %v", when, name, got, value)
+				}
+			}
+		}
+		hang := func(context.Context) error { <-t.Context().Done(); return nil }
+		var fails atomic.Bool
+		fails.Store(true)
+		first := start + every.Seconds()
+		stopFailing := run(0, unless(&fails))
+		defer run(time.Hour, hang)()
+		defer run(2*time.Hour, func(context.Context) error { return nil })()
+		pass(3 * every)
+		require("one fails", map[string]float64{"consecutive_failures": 3, "due_timestamp_seconds": first, "running": 0})
+		stopFailing()
+		pass(time.Hour)
+		require("one hangs", map[string]float64{
+			"consecutive_failures": 0, "running": 1, "pass_start_timestamp_seconds": first, "timeout_seconds": 3600,
+		})
 	})
 }

@@ -100,6 +100,7 @@ func (t *Ticker) Run(ctx context.Context) error {
 		return fmt.Errorf("loop: run %q: Run or Boot is already active", t.config.Name)
 	}
 	defer t.busy.Store(false)
+	defer t.runner.Activate()()
 	ticker := time.NewTicker(t.config.Every)
 	defer ticker.Stop()
 	start := time.Now()
@@ -129,8 +130,8 @@ func (t *Ticker) Run(ctx context.Context) error {
 	}
 }
 
-// watchTerms reports the number of each term that begins, if Config.AtTermStart is set. It clears the probe when a term
-// ends, because the next tick can be an hour away.
+// watchTerms reports the number of each term that begins, if Config.AtTermStart is set. It clears the probe and the
+// failures when a term ends, because the next tick can be an hour away.
 func (t *Ticker) watchTerms(ctx context.Context) (_ <-chan uint64, stop func()) {
 	began := make(chan uint64)
 	ctx, cancel := context.WithCancel(ctx)
@@ -148,6 +149,7 @@ func (t *Ticker) watchTerms(ctx context.Context) (_ <-chan uint64, stop func()) 
 			<-term.Done()
 			if leave(); ctx.Err() == nil {
 				t.report(nil)
+				t.runner.NotDue()
 			}
 		}
 	})

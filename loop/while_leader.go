@@ -48,6 +48,7 @@ func (w *WhileLeader) Run(ctx context.Context) error {
 		return fmt.Errorf("loop: run %q: Run is already active", w.config.Name)
 	}
 	defer w.busy.Store(false)
+	defer w.metrics.Activate()()
 	for {
 		term, cancel, err := w.config.Leader.Wait(ctx)
 		if err != nil {

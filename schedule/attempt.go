@@ -40,8 +40,8 @@ const AttemptsSQL = `CREATE TABLE IF NOT EXISTS plexsphere_schedule_attempts (
 )`
 
 const (
-	readAttemptSQL = `SELECT due, began, ended IS NULL, replica, failures, interruptions, paused_until, commanded_at
-		FROM %s WHERE ` + isJob
+	readAttemptSQL = `SELECT due, began, ended IS NULL, replica, failures, interruptions, paused_until, commanded_at,
+		error_at FROM %s WHERE ` + isJob
 	// beginSQL writes nothing if an operator has paused the job since it was read.
 	beginSQL = `INSERT INTO %s AS stored (election, name, due, began, replica, term, failures, interruptions)
 		VALUES ($1, $2, $3, pg_catalog.clock_timestamp(), $4, $5, $6, $7) ON CONFLICT (election, name) DO UPDATE
@@ -68,18 +68,22 @@ type attempt struct {
 	replica       string
 	hasNoEnd      bool // so it was interrupted
 	interruptions int  // in a row, with that one
-	failures      int
+	failures      int  // since the last success
+	failing       int  // the same, but zero unless this due time has failed
 	pausedUntil   time.Time
 	commanded     time.Time
 }
+
+// mayCrash reports whether this attempt and the one before were interrupted. It then counts as a failure.
+func (a attempt) mayCrash() bool { return a.hasNoEnd && a.interruptions > 1 }
 
 // readAttempt returns the last attempt. One for another due time than that of the row was not interrupted, whatever it
 // says: the run has succeeded, perhaps on a replica of an earlier release, or an operator has skipped it.
 func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, table string, r row) (attempt, error) {
 	a := attempt{table: table}
-	var due, began, pausedUntil, commanded pgtype.Timestamptz
+	var due, began, pausedUntil, commanded, errorAt pgtype.Timestamptz
 	err := conn.QueryRow(term, fmt.Sprintf(readAttemptSQL, table), termctx.From(term).Election, j.config.Name).
-		Scan(&due, &began, &a.hasNoEnd, &a.replica, &a.failures, &a.interruptions, &pausedUntil, &commanded)
+		Scan(&due, &began, &a.hasNoEnd, &a.replica, &a.failures, &a.interruptions, &pausedUntil, &commanded, &errorAt)
 	switch {
 	case isUnusable(err):
 		j.board.doWithoutAttempts(term, j, err)
@@ -97,6 +101,12 @@ func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, table string
 	if a.hasNoEnd = a.hasNoEnd && !a.began.Equal(j.ended); a.hasNoEnd {
 		a.interruptions++
 	}
+	if a.mayCrash() { // the next attempt stores it
+		a.failures++
+		a.failing = a.failures
+	} else if jobtable.HasFailed(r.due, due.Time, errorAt.Time, a.failures) {
+		a.failing = a.failures
+	}
 	return a, nil
 }
 
@@ -108,8 +118,7 @@ func (j *Job) beginAttempt(term context.Context, r row) (began time.Time, err er
 		return began, nil
 	}
 	var failure *string
-	if a.hasNoEnd && a.interruptions > 1 {
-		a.failures++
+	if a.mayCrash() {
 		failure = new(jobtable.Shorten(fmt.Sprintf("%d attempts in a row were interrupted, the last one on replica %s: "+
 			"the job may crash its process, unless the replicas were killed or lost the lock",
 			a.interruptions, a.replica)))

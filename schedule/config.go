@@ -55,7 +55,7 @@ type Config struct {
 	Leader Leader
 
 	// Timeout ends the context of a run after this time. The wait for other jobs on the Pool does not count. Zero means no
-	// limit. Set it if a healthy run takes more than ten minutes, so that it is not reported as stalled.
+	// limit. Set it if a healthy run takes more than 15 minutes, so that it is not reported as stalled.
 	Timeout time.Duration
 
 	// Logger logs failures, long runs and missed due times. Nil means slog.Default().

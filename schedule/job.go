@@ -40,8 +40,15 @@ type Job struct {
 	seen      sight     // at the last reading; zero if that has failed
 	ended     time.Time // when the last attempt began that this replica has seen end
 	served    time.Time // when the last interrupted attempt began after which the job has paused
+	failures  failures  // as far as this term knows
 	done      time.Time // the due time for which outside has last succeeded
 	doneAt    time.Time // when that run began
+}
+
+// failures counts the failed attempts for one due time. It includes those that the second table lacks.
+type failures struct {
+	due   time.Time
+	count int
 }
 
 // Run runs the job at its due times while the replica leads, until ctx ends. It then waits for a running function and
@@ -53,6 +60,7 @@ func (j *Job) Run(ctx context.Context) error {
 		return fmt.Errorf("schedule: run %q: Run is already active", j.config.Name)
 	}
 	defer j.busy.Store(false)
+	defer j.runner.Activate()()
 	ctx, stop := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	defer func() { stop(); watching.Wait() }()
@@ -80,7 +88,8 @@ func (j *Job) lead(term context.Context) error {
 		return errors.New("another job of this election has the same name")
 	}
 	defer t.Jobs.Delete(j.config.Name)
-	j.planned = time.Time{}
+	defer j.runner.NotDue() // the next leader reports the failures
+	j.planned, j.failures = time.Time{}, failures{}
 	for backoff := time.Duration(0); term.Err() == nil; {
 		wait, ok := j.step(term)
 		if ok {

@@ -15,7 +15,18 @@ import (
 
 // start runs a job that is due, unless something holds it back. It returns how long to wait, or false after a failure.
 func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Duration, ok bool) {
-	if wait := j.holdBack(term, r.attempt, now); wait > 0 {
+	if !j.failures.due.Equal(r.due) {
+		j.failures = failures{due: r.due}
+	}
+	j.failures.count = max(j.failures.count, r.attempt.failing)
+	if r.attempt.pausedUntil.After(now) {
+		j.runner.NotDue()
+		j.runner.Logger.InfoContext(term, "background job is paused", slog.String("loop", j.config.Name),
+			slog.Time("until", r.attempt.pausedUntil))
+		return r.attempt.pausedUntil.Sub(now), true
+	}
+	j.runner.SetFailures(j.failures.count)
+	if wait := j.holdBack(term, r.attempt); wait > 0 {
 		return wait, true
 	}
 	// The job waits for its turns outside of Do, so that a drain does not wait for it.
@@ -45,7 +56,9 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 		case term.Err() == nil:
 			j.runner.End(term, time.Since(begin), false, false, err)
 		}
-		ok = err == nil
+		if ok = err == nil; !ok {
+			j.failures.count++
+		}
 		return err
 	})
 	return wait, ok
@@ -66,16 +79,10 @@ func takeTurnOfInterrupted(term context.Context, interruptions int) (release fun
 	return func() { timer.Stop(); pass() }, true
 }
 
-// holdBack returns how long a job that is due must still wait: during a pause, and after repeated interruptions.
-func (j *Job) holdBack(term context.Context, a attempt, now time.Time) (wait time.Duration) {
+// holdBack returns how long a job that is due must still wait after repeated interruptions.
+func (j *Job) holdBack(term context.Context, a attempt) (wait time.Duration) {
 	const longestDoubling = 8
-	switch {
-	case a.pausedUntil.After(now):
-		j.runner.NotDue()
-		j.runner.Logger.InfoContext(term, "background job is paused", slog.String("loop", j.config.Name),
-			slog.Time("until", a.pausedUntil))
-		return a.pausedUntil.Sub(now)
-	case a.hasNoEnd && a.interruptions > 1 && !a.began.Equal(j.served):
+	if a.mayCrash() && !a.began.Equal(j.served) {
 		for range min(a.interruptions-1, longestDoubling) {
 			wait = j.backoff(wait)
 		}

@@ -34,7 +34,6 @@ func (r Runner) Named(ctx context.Context) context.Context {
 
 // Call runs one pass. It logs a panic and returns it as an error.
 func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (panicked bool, err error) {
-	r.started.WithLabelValues(r.loop).Set(seconds(time.Now()))
 	defer r.Begin()()
 	patience := max(min(max(r.Every, minPatience), maxPatience), r.Timeout)
 	warning := time.AfterFunc(patience, func() {
@@ -102,7 +101,7 @@ func (r Runner) End(ctx context.Context, took time.Duration, panicked, isLost bo
 		r.Succeeded(time.Now())
 	}
 	if result == resultError || result == resultPanic {
-		r.failures.WithLabelValues(r.loop).Inc()
+		r.set(func() { r.state.failures++ })
 		termctx.From(ctx).NoteFailure()
 	}
 	r.ticks.WithLabelValues(r.loop, result).Inc()
