@@ -8,10 +8,6 @@ import (
 // Queries of the first screen. An answer is a text in the label answer. Its value is 1 if it is good news, 0 if it is
 // bad, and -1 if it is unknown.
 
-func good(text, expr string) string { return answer(text, "1 + 0 * ("+expr+")") }
-
-func bad(text, expr string) string { return answer(text, "0 * abs("+expr+")") }
-
 func answer(text, expr string) string {
 	return fmt.Sprintf(`label_replace(%s, "answer", %q, "", "")`, expr, text)
 }
@@ -27,15 +23,14 @@ func orUnknown(exprs ...string) string {
 
 // leaderName answers for each election, faults first. The label prefix introduces an election that has a name.
 func leaderName() string {
-	state := "(" + leaderState() + ")"
 	return fmt.Sprintf(`sort(label_replace(%s, "prefix", "$1: ", "election", "(.+)"))`, orUnknown(firstOf(
-		bad("several leaders", state+" > 1"),
-		bad("leader without the lock", state+" == -2"),
-		bad("no leader", state+" < 1"),
+		answer("several leaders", "0 * ("+claims()+" > 1)"),
+		answer("leader without the lock", withoutTheLock()),
+		answer("no leader", withoutLeader()),
 		answerFrom("holder", holderName()),
 		answerFrom("replica", replicas()+" == 1"),
-		bad("no replica is scraped", vanished()),
-		answer(unknown, "0 * "+maxByElection(lockSelector("leader_lock_terms_total"))+" - 1"),
+		answer("no replica is scraped", "0 * ("+vanished()+")"),
+		answer(unknown, "-group by (deployment, election) ("+lockSelector("leader_lock_terms_total")+")"),
 	)))
 }
 
@@ -72,12 +67,12 @@ func numberOfOverdueLoops() string {
 	return fmt.Sprintf("sum by (deployment) (%s > bool %s)", lateness(), grace)
 }
 
-func overdueNames() string { return namesOrNone("loop", lateness()+" > "+grace, lateness()) }
+func overdueNames() string { return namesOrNone("loop", lateness()+" > "+grace, onLeader("due_timestamp_seconds")) }
 
 func alertNames() string { return namesOrNone("alertname", firingAlerts(), hasRules()) }
 
 // namesOrNone answers with the label of each fault. It says "none" only if the evidence has a result.
 func namesOrNone(label, faults, evidence string) string {
 	return orUnknown(
-		answerFrom(label, fmt.Sprintf("0 * count by (%s) (%s)", label, faults)), good("none", "count("+evidence+")"))
+		answerFrom(label, fmt.Sprintf("0 * count by (%s) (%s)", label, faults)), answer("none", "group("+evidence+")"))
 }

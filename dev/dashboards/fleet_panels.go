@@ -24,10 +24,10 @@ func unhealthyPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Deployments without exactly one leader", unit: exactCount, states: countOf(red),
 		queries: []query{
-			instantQuery("no leader", deployments("<= 0 != -2")),
-			instantQuery("several leaders", deployments("> 1")),
+			instantQuery("no leader", leaderlessDeployments()),
+			instantQuery("several leaders", deployments(claims()+" > 1")),
 			instantQuery("no replica is scraped", unscrapedDeployments()),
-			instantQuery("leader without the lock", deployments("== -2")),
+			instantQuery("leader without the lock", deployments(withoutTheLock())),
 		},
 		description: "All numbers are 0 in normal operation. During a handover, a deployment has no leader for a few check " +
 			"intervals.",

@@ -4,15 +4,21 @@ import "fmt"
 
 // Queries that count and sort deployments.
 
-// deployments is the number of deployments in which the leaderState of an election meets the condition. It is 0 instead
-// of absent if there is none.
-func deployments(condition string) string {
-	return fmt.Sprintf("count(count by (deployment) ((%s) %s)) or 0 * count(%s)", leaderState(), condition, claims())
+// deployments is the number of deployments in which an election has the fault. It is 0 instead of absent if there is
+// none.
+func deployments(fault string) string {
+	return fmt.Sprintf("count(count by (deployment) (\n%s\n))\nor 0 * count(%s)", fault,
+		selector("plexsphere_background_leader"))
+}
+
+// leaderlessDeployments leaves out elections with more claims than holders, which count as other faults.
+func leaderlessDeployments() string {
+	return deployments(fmt.Sprintf("%s\nunless %s\n  > %s", withoutLeader(), claims(), lockHeld()))
 }
 
 // healthyDeployments is the number of deployments in which each election has one leader.
 func healthyDeployments() string {
-	return fmt.Sprintf("sum(min by (deployment) ((%s) == bool 1))", leaderState())
+	return fmt.Sprintf("sum(min by (deployment) (\n%s\nor %s == bool 1\n))", noHolderLeads(), claims())
 }
 
 func allDeployments() string { return fmt.Sprintf("count(%s)", knownDeployments()) }
@@ -34,18 +40,27 @@ func recently(metric string) string { return fmt.Sprintf("last_over_time(%s[6h])
 // vanished has a value for each election that has lost all replicas. One without replicas in a deployment that has some
 // was only renamed.
 func vanished() string {
-	return fmt.Sprintf("(%s unless on (deployment) %s)", maxByElection(recently("plexsphere_background_leader")), claims())
+	return fmt.Sprintf("%s\nunless on (deployment) %s", maxByElection(recently("plexsphere_background_leader")),
+		selector("plexsphere_background_leader"))
 }
 
 // rowOrder is 0 for an election that is broken or has vanished, 1 if its state is unknown or its deployment has another
 // fault, and 2 if all is well.
 func rowOrder() string {
-	return fmt.Sprintf(`(%[1]s) == 1 and on (deployment) (%[2]s or %[3]s > 0 or %[4]s == 0)
-or
-2 * ((%[1]s) == bool 1)
-or
-0 * %[5]s
-or
-group by (deployment, election) (%[6]s)`,
-		leaderState(), firingAlerts(), numberOfOverdueLoops(), serverUp(), vanished(), currentHolder())
+	return fmt.Sprintf(`# 0: not exactly one leader
+%[1]s
+or 0 * (%[2]s != 1)
+or 0 * (%[3]s)
+# 1: another fault
+or %[2]s and on (deployment) (
+%[4]s
+or %[5]s == 0
+or %[6]s > %[7]s
+)
+# 2: all is well
+or 2 * %[2]s
+# 1: unknown
+or group by (deployment, election) (%[8]s or last_over_time(%[9]s[$__range]))`,
+		noHolderLeads(), claims(), vanished(), firingAlerts(), serverUp(), lateness(), grace,
+		lockSelector("leader_lock_held"), lockSelector("leader_lock_terms_total"))
 }

@@ -102,20 +102,31 @@ func ifLeading(expr string) string {
 // holderState is 1 if the holder leads, 0 if the lock is free, and -1 if its holder does not lead.
 func holderState() string { return fmt.Sprintf("(2 * %s - %s)", holderLeads(), lockHeld()) }
 
+// noHolderLeads is 0 for each election whose lock is free, or whose holder does not lead.
+func noHolderLeads() string {
+	return maxByElection(fmt.Sprintf("\n  %s\n  or on (deployment, election, target, datname) %s\n",
+		lockSelector("leader_lock_led"), lockSelector("leader_lock_held"))) + " == 0"
+}
+
 // leaderState is the number of leaders. Negative values mark contradictions: -1 means that a session holds the lock but
 // no replica claims to lead, -2 that one replica leads without the lock, and -3 that one claims to lead but the holder
 // does not. Without replicas, the exporter can tell that nobody leads, but not that only one does.
 func leaderState() string {
-	return fmt.Sprintf(`(%[1]s == 0 and %[2]s == 1) - 1
-or
-(%[1]s == 1 and %[2]s == 0) - 3
-or
-(%[1]s == 1 and %[3]s == 0) - 4
-or
-%[1]s
-or
-%[4]s < 1`, claims(), lockHeld(), holderLeads(), holderState())
+	return fmt.Sprintf(`# No holder leads: -2 per claim, -1 if held
+0 - sum by (deployment, election) (
+  2 * %[1]s
+  or %[2]s
+) >= -3 and %[3]s
+or (%[4]s == 0)
+  - %[2]s
+or %[4]s`, claimsByReplica(), lockHeld(), noHolderLeads(), claims())
 }
+
+// withoutTheLock is 0 for each election whose only leader does not have the lock.
+func withoutTheLock() string { return fmt.Sprintf("%s == 0\nand %s == 1", lockHeld(), claims()) }
+
+// withoutLeader is 0 for each election in which the replicas or the exporter see no leader.
+func withoutLeader() string { return fmt.Sprintf("%s == 0\nor %s", claims(), noHolderLeads()) }
 
 // shareOfTimeWithOneLeader uses a recording rule of package alerts.
 func shareOfTimeWithOneLeader() string {

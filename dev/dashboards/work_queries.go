@@ -13,6 +13,11 @@ func loopAlert(name string) string {
 	return selectorWith("ALERTS", `alertstate="firing",alertname="BackgroundLoop`+name+`"`)
 }
 
+// onLeader selects a metric of the loops, except on standbys.
+func onLeader(name string) string {
+	return fmt.Sprintf("%s unless on (deployment, instance) %s == 0", loopSelector(name), leads())
+}
+
 // ticks applies a function to the passes with these results, by replica, loop and result.
 func ticks(function, window, results string) string {
 	return fmt.Sprintf("max by (deployment, instance, loop, result) (%s(%s[%s]))",
@@ -48,14 +53,12 @@ func lastStart() string {
 
 // failuresInARow is the number of passes of each loop that have failed on the leader since the work became due.
 func failuresInARow() string {
-	return fmt.Sprintf("max by (loop) (%s unless on (deployment, instance) %s == 0)",
-		loopSelector("consecutive_failures"), leads())
+	return fmt.Sprintf("max by (loop) (%s)", onLeader("consecutive_failures"))
 }
 
 // dueIn is the time until each loop is due on the leader.
 func dueIn() string {
-	return fmt.Sprintf("min by (loop) (%s unless on (deployment, instance) %s == 0) - time()",
-		loopSelector("due_timestamp_seconds"), leads())
+	return fmt.Sprintf("min by (loop) (%s) - time()", onLeader("due_timestamp_seconds"))
 }
 
 // loopState is the worst of the loopStates that each loop is in.
