@@ -82,7 +82,15 @@ func matches(pattern, text string) (found []string) {
 func (d deployment) checkCommands(t *testing.T, release string) {
 	folder := t.TempDir()
 	must(t, os.CopyFS(folder, os.DirFS("testdata/input")))
+	datname := "plexsphere"
+	if db := storedJobs(t, release); db != nil { // the commands below jobs change them, in their order
+		t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+		datname = db.Name
+	}
 	for _, command := range lines(read(t, release, "commands.txt")) {
+		if strings.Contains(command, " jobs ") {
+			command = strings.Replace(command, "--datname=plexsphere", "--datname="+datname, 1)
+		}
 		run(t, folder, strings.Fields(strings.ReplaceAll(command, "URL", d.exporter))...)
 	}
 }

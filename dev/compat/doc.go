@@ -11,7 +11,8 @@
 //	alerts.txt, files.txt  the names of rules, and shipped paths
 //	history, terms.jsonl   a history file, and what the command terms printed for it
 //	rules.yaml             the shipped alert rules; the first two releases lack this file
-//	schedule.sql           a table of scheduled jobs; add it by hand, with pg_dump, when the table's format changes
+//	schedule.sql           the tables of scheduled jobs; add it by hand, with pg_dump, when their format changes
+//	jobs.jsonl             what the command jobs printed for these tables; add it by hand too
 //
 // testdata/next has the commands and routes that are not released yet.
 package compat

@@ -38,6 +38,7 @@ func TestCompatWithEachRelease(t *testing.T) {
 			t.Run("routes", func(t *testing.T) { d.checkRoutes(t, release) })
 			t.Run("history", func(t *testing.T) { checkHistory(t, release) })
 			t.Run("schedule", func(t *testing.T) { checkSchedule(t, release) })
+			t.Run("jobs", func(t *testing.T) { checkJobs(t, release) })
 			t.Run("examples", func(t *testing.T) { checkExamples(t, release) })
 		})
 	}

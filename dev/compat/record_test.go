@@ -29,8 +29,15 @@ func record(t *testing.T, d deployment) (folder string) {
 		write(t, filepath.Join(folder, name), strings.Join(list, "\n")+"\n")
 	}
 	write(t, folder+"/rules.yaml", run(t, ".", "leader-exporter", "rules"))
-	for _, name := range matches(`^(.*/example(?:_\w+)?_test\.go|examples/.*\.go)$`, files) {
-		write(t, filepath.Join(folder, "examples", strings.TrimPrefix(name, "examples/")), read(t, root, name))
+	for _, name := range matches(`^(examples/.*\.go)$`, files) {
+		write(t, filepath.Join(folder, name), read(t, root, name))
+	}
+	// A package can have the name of an example program, so its examples get a folder of their own.
+	for _, name := range matches(`^(.*[/_]example(?:_\w+)?_test\.go)$`, files) {
+		// A user's module cannot import the test servers.
+		if source := read(t, root, name); !strings.HasPrefix(name, "dev/") && !strings.Contains(source, "/internal/") {
+			write(t, filepath.Join(folder, "examples", "packages", name), source)
+		}
 	}
 	tables := matches("(?s)```sql\n(.*?)```", read(t, root, "examples/README.md"))
 	write(t, folder+"/examples/schema.sql", strings.Join(tables, ""))

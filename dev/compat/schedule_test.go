@@ -35,11 +35,18 @@ func checkScheduleAs(t *testing.T, release string, isOwner bool) {
 	must(t, err)
 	db := pgtest.Database(t)
 	// Whatever the date is, make every job due.
+	tables, resume := "plexsphere_schedule", ""
+	hadAttempts := strings.Contains(string(dump), "plexsphere_schedule_attempts")
+	if hadAttempts {
+		tables += ", plexsphere_schedule_attempts"
+		resume = "UPDATE plexsphere_schedule_attempts SET paused_until = NULL, began = least(began, now());"
+	}
 	must(t, db.Server.Exec(t.Context(), db.Name, string(dump)+`;
 		UPDATE plexsphere_schedule SET next_due = least(next_due, date_trunc('minute', now()));
+		`+resume+`
 		CREATE TABLE stored AS TABLE plexsphere_schedule;
 		CREATE TABLE runs (election text, name text, due timestamptz)`))
-	rights := "GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO " + db.Name
+	rights := "GRANT SELECT, INSERT, UPDATE ON " + tables + ", runs TO " + db.Name
 	if isOwner {
 		rights += "; ALTER TABLE plexsphere_schedule OWNER TO " + db.Name + "; GRANT CREATE ON SCHEMA public TO " + db.Name
 	}
@@ -95,7 +102,7 @@ func checkScheduleAs(t *testing.T, release string, isOwner bool) {
 	var hasAttempts bool
 	const exists = "SELECT to_regclass('plexsphere_schedule_attempts') IS NOT NULL"
 	must(t, conn.QueryRow(t.Context(), exists).Scan(&hasAttempts))
-	if hasAttempts != isOwner {
+	if hasAttempts != (isOwner || hadAttempts) {
 		t.Errorf("the table of attempts exists: %v", hasAttempts)
 	}
 }

@@ -1,0 +1,1 @@
+targets: [{name: a, dsn: "${LEADER_EXPORTER_DSN}", jobs: {schema: public}}]
