@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -38,47 +39,64 @@ const findSQL = `SELECT nspname, quote_ident(nspname), quote_ident(current_user)
 	has_schema_privilege(n.oid, 'USAGE'), has_table_privilege(c.oid, 'SELECT')
 	FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace
 	WHERE relname IN ('` + DueTimes + `', '` + Attempts + `') AND relkind = 'r' AND relpersistence <> 't'
-	ORDER BY relname, nspname LIMIT 10000`
+	ORDER BY nspname, relname LIMIT 10000`
 
-// Find looks for the tables in the catalog of the connection's database. An empty schema means the only one that has
-// them. If several have, the error names them.
-func Find(ctx context.Context, conn *pgconn.PgConn, schema string) (t Tables, _ error) {
-	result, err := safesql.Query(ctx, conn, findSQL)
-	if err != nil {
-		return t, err
+// FindAll looks for the tables in the catalog of the connection's database. It returns those of each schema, sorted.
+func FindAll(ctx context.Context, conn *pgconn.PgConn) (all []Tables, _ error) {
+	sql := findSQL
+	if conn.TxStatus() == 'I' { // a transaction that is open may go on to change a job
+		sql = safesql.ReadOnly + sql
 	}
-	var schemas, unreadable []string
-	for _, row := range result.Rows {
-		if len(row) != 6 || schema != "" && string(row[0]) != schema {
+	result, err := safesql.Query(ctx, conn, sql)
+	if err != nil {
+		return nil, err
+	}
+	rows := slices.DeleteFunc(result.Rows, func(row [][]byte) bool { return len(row) != 6 })
+	for i, row := range rows {
+		if string(row[3]) != DueTimes {
 			continue
 		}
-		quoted, table := string(row[1]), string(row[1])+"."+string(row[3])
-		switch {
-		case string(row[3]) == DueTimes:
-			t.DueTimes, t.Role, schemas = table, string(row[2]), append(schemas, quoted)
-			t.Schema = string(row[0])
-			if string(row[4]) != "t" {
-				t.Grant = fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s; ", quoted, t.Role)
-			}
-		case len(schemas) == 1 && schemas[0] == quoted:
-			t.Attempts = table
-		default:
-			continue
+		quoted := string(row[1])
+		t := Tables{Schema: string(row[0]), DueTimes: quoted + "." + DueTimes, Role: string(row[2])}
+		var grants, unreadable []string
+		if string(row[4]) != "t" {
+			grants = append(grants, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", quoted, t.Role))
 		}
 		if string(row[5]) != "t" {
-			unreadable = append(unreadable, table)
+			unreadable = append(unreadable, t.DueTimes)
 		}
+		if i+1 < len(rows) && string(rows[i+1][0]) == t.Schema {
+			if t.Attempts = quoted + "." + Attempts; string(rows[i+1][5]) != "t" {
+				unreadable = append(unreadable, t.Attempts)
+			}
+		}
+		if len(unreadable) > 0 {
+			grants = append(grants, fmt.Sprintf("GRANT SELECT ON %s TO %s", strings.Join(unreadable, ", "), t.Role))
+		}
+		t.Grant = strings.Join(grants, "; ")
+		all = append(all, t)
 	}
+	return all, nil
+}
+
+// Find returns the tables of one schema. An empty schema means the only one that has them. If several have, the error
+// names them.
+func Find(ctx context.Context, conn *pgconn.PgConn, schema string) (Tables, error) {
+	all, err := FindAll(ctx, conn)
+	all = slices.DeleteFunc(all, func(t Tables) bool { return schema != "" && t.Schema != schema })
 	switch {
-	case len(schemas) == 0:
+	case err != nil:
+		return Tables{}, err
+	case len(all) == 0:
 		return Tables{}, ErrNoTable
-	case len(schemas) > 1:
-		return Tables{}, fmt.Errorf("%w: %s", ErrSeveralSchemas, strings.Join(schemas, ", "))
-	case len(unreadable) > 0:
-		t.Grant += fmt.Sprintf("GRANT SELECT ON %s TO %s", strings.Join(unreadable, ", "), t.Role)
+	case len(all) == 1:
+		return all[0], nil
 	}
-	t.Grant = strings.TrimSuffix(t.Grant, "; ")
-	return t, nil
+	var quoted []string
+	for _, t := range all {
+		quoted = append(quoted, strings.TrimSuffix(t.DueTimes, "."+DueTimes))
+	}
+	return Tables{}, fmt.Errorf("%w: %s", ErrSeveralSchemas, strings.Join(quoted, ", "))
 }
 
 // IsElection reports whether stored is the key of the election that a user has given by its name or key. An empty

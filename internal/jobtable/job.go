@@ -8,6 +8,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/calendar"
 )
 
 // The names of the tables.
@@ -16,8 +18,11 @@ const (
 	Attempts = "plexsphere_schedule_attempts"
 )
 
-// OverdueAfter is how late a job that is not running may be.
+// OverdueAfter is how late a job may be.
 const OverdueAfter = 15 * time.Minute
+
+// longestCrashWait is how long the leader may hold back a job whose attempt has no end.
+const longestCrashWait = time.Hour
 
 // State is the most important thing to know of a job.
 type State string
@@ -26,7 +31,7 @@ type State string
 const (
 	Failing     State = "failing"     // its due time has failed, even if it is being tried again right now
 	Interrupted State = "interrupted" // its last attempt has no end, and nobody has tried again yet
-	Overdue     State = "overdue"
+	Overdue     State = "overdue"     // nobody tries it, or its run has lasted far beyond the following due time
 	Paused      State = "paused"
 	Running     State = "running"
 	OK          State = "ok"
@@ -34,6 +39,11 @@ const (
 
 // IsProblem reports whether the work stands still although nobody has paused it.
 func (s State) IsProblem() bool { return s == Failing || s == Interrupted || s == Overdue }
+
+// Urgency is higher for the states that a list shows first. It is 0 for a healthy job.
+func (s State) Urgency() int {
+	return 1 + slices.Index([]State{Paused, Overdue, Interrupted, Failing}, s)
+}
 
 // Job is what the tables have about one job. A time that is unknown is zero. All texts are valid UTF-8, but they come
 // from a stranger.
@@ -73,8 +83,7 @@ func (j *Job) judge(a attempt, termGoesOn bool, now time.Time) {
 	if !j.LastDue.Before(a.due) {
 		j.Failures = 0
 	}
-	isOpen := j.NextDue.Equal(a.due) && !j.Began.IsZero()
-	hasNoEnd := isOpen && a.ended.IsZero()
+	hasNoEnd := j.NextDue.Equal(a.due) && !j.Began.IsZero() && a.ended.IsZero()
 	if !a.ended.IsZero() {
 		j.Took = a.ended.Sub(j.Began)
 	}
@@ -84,24 +93,41 @@ func (j *Job) judge(a attempt, termGoesOn bool, now time.Time) {
 	switch j.IsRunning = hasNoEnd && termGoesOn; {
 	case !j.PausedUntil.IsZero():
 		j.State = Paused
-	case isOpen && j.Failures > 0 && !j.ErrorAt.Before(a.due):
+	case j.IsRunning && j.runsTooLong(now), !j.IsRunning && j.waitsTooLong(a, hasNoEnd, now):
+		j.State = Overdue
+	case HasFailed(j.NextDue, a.due, j.ErrorAt, j.Failures):
 		j.State = Failing
 	case j.IsRunning:
 		j.State = Running
 	case hasNoEnd:
 		j.State = Interrupted
-	case now.Sub(j.NextDue) > OverdueAfter && now.Sub(a.pausedUntil) > OverdueAfter:
-		j.State = Overdue
 	default:
 		j.State = OK
 	}
 }
 
+// runsTooLong reports whether the first due time after the start of the run is overdue. It is false if the stored spec
+// or zone cannot be computed here.
+func (j *Job) runsTooLong(now time.Time) bool {
+	if now.Sub(j.Began) <= OverdueAfter { // spares most runs the parsing
+		return false
+	}
+	c, err := calendar.Stored(j.Spec, j.Zone)
+	return err == nil && now.Sub(c.Next(j.Began)) > OverdueAfter
+}
+
+// waitsTooLong reports whether a leader that has the job would have begun an attempt by now.
+func (j *Job) waitsTooLong(a attempt, hasNoEnd bool, now time.Time) bool {
+	lastTry := a.ended
+	if hasNoEnd {
+		lastTry = j.Began.Add(longestCrashWait)
+	}
+	return min(now.Sub(j.NextDue), now.Sub(a.pausedUntil), now.Sub(lastTry)) > OverdueAfter
+}
+
 // sortJobs puts problems first, and otherwise sorts by name.
 func sortJobs(jobs []Job) {
-	order := []State{Failing, Interrupted, Overdue, Paused}
-	rank := func(j Job) int { return (slices.Index(order, j.State) + len(order) + 1) % (len(order) + 1) }
 	slices.SortFunc(jobs, func(a, b Job) int {
-		return cmp.Or(rank(a)-rank(b), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Election, b.Election))
+		return cmp.Or(b.State.Urgency()-a.State.Urgency(), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Election, b.Election))
 	})
 }

@@ -74,7 +74,8 @@ func liveTerms(ctx context.Context, conn *pgconn.PgConn, terms []lockkey.Key) (m
 			goesOn[term.String()], list = false, append(list, term.String())
 		}
 	}
-	result, err := safesql.Query(ctx, conn, `SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::int8,
+	result, err := safesql.Query(ctx, conn, safesql.ReadOnly+`SELECT
+		(extract(epoch FROM clock_timestamp()) * 1000000)::int8,
 		(SELECT string_agg(term::text, ' ') FROM unnest('{`+strings.Join(list, ",")+`}'::int8[]) AS term
 		WHERE NOT pg_try_advisory_xact_lock_shared(term))`)
 	if err != nil {

@@ -24,6 +24,9 @@ import (
 // searchPath begins every message.
 const searchPath = "SET LOCAL search_path = pg_catalog, pg_temp; "
 
+// ReadOnly can begin the statements of [Query], if no transaction is open.
+const ReadOnly = "SET TRANSACTION READ ONLY; "
+
 // closeTimeout limits how long Close waits to tell the server that the session ends.
 const closeTimeout = time.Second
 
