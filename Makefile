@@ -102,7 +102,7 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 
 # These tests compare a generated file with its source, and write it with -update.
 GENERATORS = -vet=off -count=1 -run '^Test(Shipped.*|Documentation.*|.*Chart.*|ExampleConfig|OpenAPIFile.*)$$'
-GENERATING = ./alerts ./api ./collector ./deploy/prometheus ./internal/exporter/config
+GENERATING = ./alerts ./api ./collector ./deploy/prometheus ./internal/exporter/config ./internal/exporter/jobs
 
 .PHONY: generate verify
 generate: ## Write the rule files, dashboards, manifests and tables of the docs from their sources

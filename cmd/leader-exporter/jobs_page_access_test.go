@@ -42,9 +42,7 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 		`targets: [{name: a, dsn: %q, locks: [{election: "", databases: [app]}]}]`,
 		strings.Replace(server.DSN("postgres"), "postgres@", "monitor@", 1)))))
 	e.awaitMetrics(t, []string{`leader_lock_up{target="a"} 1`})
-	if strings.Contains(e.log.String(), "jobs") {
-		t.Errorf("the exporter looks for jobs although nobody asks:\n%s", e.log)
-	}
+	e.awaitMetrics(t, []string{`leader_jobs_readable{datname="app",schemaname="",target="a"} 0`}, `leader_job_`)
 	e.awaitJobsProblem(t, "too many connections")
 	execIn(t, db, "ALTER ROLE monitor CONNECTION LIMIT -1")
 	execIn(t, db, e.awaitJobsProblem(t, "may not connect"))
@@ -58,6 +56,7 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.awaitJobsProblem(t, "lock timeout")
+	e.awaitMetrics(t, []string{`leader_jobs_readable{datname="app",schemaname="billing",target="a"} 0`}, `leader_job_`)
 	if _, err := migration.Exec(t.Context(), "ROLLBACK"); err != nil {
 		t.Fatal(err)
 	}
@@ -78,6 +77,7 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 	}
 	e.awaitJobsProblem(t, "the target is down")
 	e.requirePageWithout(t, "invoices")
+	e.awaitMetrics(t, []string{`leader_jobs_readable{.*} 0`}, `leader_job_`)
 }
 
 func TestKeyJobsSelectsWhereToLook(t *testing.T) {
@@ -86,9 +86,9 @@ func TestKeyJobsSelectsWhereToLook(t *testing.T) {
 	execIn(t, db, shownJobsSQL+"; CREATE SCHEMA other; SET search_path = other; "+shownJobsSQL+
 		"; DELETE FROM plexsphere_schedule WHERE name <> 'backup'")
 	const target = "targets: [{name: a, dsn: %q, jobs: %s}]"
-	file := newTestFile(t, fmt.Sprintf(target, db.DSN, "{}"))
+	file := newTestFile(t, fmt.Sprintf(target, db.DSN, "{schema: ohter}"))
 	e := startExporter(t, "--config.file="+string(file), "--web.enable-lifecycle")
-	e.awaitJobsProblem(t, "several schemas")
+	e.awaitJobsProblem(t, "no table plexsphere_schedule where the key jobs says")
 	change := func(dsn, jobs string) string {
 		file.write(t, fmt.Sprintf(target, dsn, jobs))
 		_, body := e.reload(t)
@@ -97,6 +97,10 @@ func TestKeyJobsSelectsWhereToLook(t *testing.T) {
 	change(empty.DSN, "{database: "+db.Name+", schema: other}")
 	e.awaitShownJobs(t, "", "a background-leader backup ok")
 	e.awaitBody(t, "/", "whose lock is not watched there")
+	e.awaitBody(t, "/", "the key jobs leaves out all schemas but other")
+	e.awaitMetrics(t, []string{`leader_jobs_readable{.*} 1`}, `leader_job_`)
+	change(empty.DSN, "{database: "+empty.Name+"}")
+	e.awaitJobsProblem(t, "no table plexsphere_schedule where the key jobs says")
 	for dsn, jobs := range map[string]string{db.DSN: "none", empty.DSN: "{}"} {
 		change(dsn, jobs)
 		e.awaitShownJobs(t, "")
@@ -123,6 +127,11 @@ func TestPageStaysShortWithManyJobs(t *testing.T) {
 	e.requirePageWithout(t, "<b>1")
 	if _, all := e.shownJobs(t, ""); len(all) != 1004 {
 		t.Errorf("the API has %d jobs, want 1004", len(all))
+	}
+	e.awaitBody(t, "/", "3 jobs have no metrics, because a target publishes at most 1000")
+	page := e.awaitMetrics(t, []string{`leader_jobs_omitted{target="default"} 3\n`, `loop="invoices".*verdict="failing"`})
+	if n := strings.Count(page, "\nleader_job_state{"); n != 1000 {
+		t.Errorf("%d jobs have metrics", n)
 	}
 	statements := strings.Join(pgtest.Statements(server, "leader-exporter-jobs"), "\n")
 	if n := strings.Count(statements, "current_database"); n < 1 || n > 2 { // a slow machine may need a second one

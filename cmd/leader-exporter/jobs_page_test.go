@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -24,7 +25,8 @@ const shownJobsSQL = schedule.TableSQL + ";" + schedule.AttemptsSQL + `;
 		VALUES ('1886156915/1', 'invoices', '2020-01-02Z', '2020-01-02 00:01Z', '2020-01-02 00:01:02.5Z', 'api-1', 4,
 			'customer secret', '2020-01-02 00:01:02.5Z');
 	INSERT INTO plexsphere_schedule_attempts (election, name, paused_until)
-		VALUES ('1886156915/1', 'cleanup', '2200-01-01Z')`
+		VALUES ('1886156915/1', 'cleanup', '2200-01-01Z');
+	UPDATE plexsphere_schedule_attempts SET began = now() - interval '2.5s', ended = now() WHERE name = 'invoices'`
 
 func execIn(t *testing.T, db *pgtest.DB, sql string) {
 	t.Helper()
@@ -58,6 +60,14 @@ func (e *exporter) awaitShownJobs(t *testing.T, query string, want ...string) {
 	})
 }
 
+func (e *exporter) awaitMatch(t *testing.T, path, pattern string) {
+	t.Helper()
+	pgtest.Eventually(t, patience, pattern, func() (bool, string) {
+		body, _ := get(t.Context(), e.url+path)
+		return regexp.MustCompile(pattern).MatchString(body), body
+	})
+}
+
 func TestAPIListsJobsProblemsFirst(t *testing.T) {
 	t.Parallel()
 	a, b, empty := pgtest.Database(t), pgtest.Database(t), pgtest.Database(t)
@@ -74,8 +84,10 @@ func TestAPIListsJobsProblemsFirst(t *testing.T) {
 	e.awaitShownJobs(t, "datname="+b.Name, other)
 	e.awaitShownJobs(t, "lock=other")
 	e.awaitBody(t, "/api/v1/jobs?target=empty", `{"jobs":[],"problems":[]}`)
-	e.awaitBody(t, "/api/v1/jobs?target=b", `{"jobs":[{"target":"b","datname":"`+b.Name+`","lock":"background-leader",`+
-		`"key":"1886156915/1","name":"invoices","spec":"0 3 * * *","zone":"Europe/Berlin","state":"failing",`+
+	execIn(t, b, "UPDATE plexsphere_schedule_attempts SET began = '2020-01-02 00:01Z', ended = error_at")
+	e.awaitBody(t, "/api/v1/jobs?target=b", `{"jobs":[{"target":"b","datname":"`+b.Name+`","schema":"public",`+
+		`"lock":"background-leader","key":"1886156915/1","name":"invoices","spec":"0 3 * * *","zone":"Europe/Berlin",`+
+		`"state":"overdue",`+
 		`"running":false,"failures":4,"next_due":"2020-01-02T00:00:00Z","last_success":"2020-01-01T00:00:00Z",`+
 		`"last_error_at":"2020-01-02T00:01:02.5Z","last_attempt_at":"2020-01-02T00:01:00Z","last_attempt_seconds":2.5,`+
 		`"replica":"api-1"}],"problems":[]}`)

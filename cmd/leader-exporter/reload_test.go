@@ -165,8 +165,9 @@ func TestPasswordCommandRunsAgainAfterRefusedLogin(t *testing.T) {
 	secret, runs := newTestFile(t, "first\n"), newTestFile(t, "")
 	rotate("first")
 	t.Setenv("LEADER_EXPORTER_DSN", strings.Replace(server.DSN("postgres"), "postgres@", "watcher@", 1))
-	t.Setenv("LEADER_EXPORTER_PASSWORD_COMMAND", fmt.Sprintf("echo run >>%s; cat %s", runs, secret))
-	e := startExporter(t)
+	e := startExporter(t, "--config.file="+string(newTestFile(t, fmt.Sprintf( // reading jobs would run it too
+		`targets: [{name: a, dsn: "${LEADER_EXPORTER_DSN}", jobs: none, password_command: [sh, -c, %q]}]`,
+		fmt.Sprintf("echo run >>%s; cat %s", runs, secret)))))
 	reconnect := func(runsAfterwards string) {
 		t.Helper()
 		pid := 0

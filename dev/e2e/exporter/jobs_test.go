@@ -30,7 +30,7 @@ func storeJobs(t *testing.T, db *pgtest.DB) {
 	}
 }
 
-// Each job has the colour of its state, and the answer stays green. The test saves a picture for the documentation.
+// Each job has the colour of its state, and the card is not green. The test saves a picture for the documentation.
 func TestStatusPageShowsJobs(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	if err := server.Exec(t.Context(), "postgres", "CREATE DATABASE shop"); err != nil {
@@ -45,7 +45,12 @@ func TestStatusPageShowsJobs(t *testing.T) {
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	b.awaitText(t, ".lock .jobs", "Jobs: 1 failing, 1 overdue, 1 paused, 1 ok")
-	b.requireState(t, "jobs", "^api-7d9f-x2x leads, for 3 days$", "rgb(17, 99, 41)", "rgb(86, 211, 100)")
+	b.requireState(t, "jobs", "^api-7d9f-x2x leads, for 3 days$", "rgb(27, 31, 36)", "rgb(230, 237, 243)")
+	card := eval[string](t, b, `[document.title, document.querySelector(".answer + p").innerText,
+		getComputedStyle(document.querySelector(".lock")).borderLeftColor].join("; ")`)
+	if want := "api-7d9f-x2x leads, 2 jobs have problems; 2 jobs have problems; rgb(164, 14, 38)"; card != want {
+		t.Errorf("the page has %q, want %q", card, want)
+	}
 	got := eval[[]string](t, b, `[...document.querySelectorAll(".jobs tbody tr")].map((row) => [
 		row.querySelector("bdi").innerText, row.querySelector("strong").innerText,
 		getComputedStyle(row.querySelector("strong")).color].join(" "))`)

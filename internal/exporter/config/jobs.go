@@ -12,7 +12,7 @@ import (
 type Jobs struct {
 	Off      bool   // the exporter does not look for them
 	Database string // see [Target.JobsDatabase]
-	Schema   string // empty for the only one that has the tables
+	Schema   string // empty for each one that has the tables
 }
 
 // jobs reads the key jobs of a target.
@@ -30,8 +30,8 @@ func (d *decoder) jobs(n *yaml.Node, at string) (j Jobs) {
 	return j
 }
 
-// JobsDatabase returns the database in which to look for jobs: the one that the key jobs names, or else the only one in
-// which the locks are watched. Empty means the database of the connection string.
+// JobsDatabase returns the first database in which to look for jobs: the one that the key jobs names, or else the only
+// one in which the locks are watched. Empty means the database of the connection string.
 func (t Target) JobsDatabase() string {
 	if t.Jobs.Database != "" {
 		return t.Jobs.Database

@@ -8,12 +8,18 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// List has the jobs of a target, or the reason why they are unknown. Do not change its content.
+// List has the jobs of a target, and the reasons why others are unknown. Do not change its content.
 type List struct {
-	Jobs    []Job     // problems first
-	Now     time.Time // by the server's clock
-	Problem *Problem
-	IsVague bool // Problem only says that the exporter could not look yet; nothing suggests that there are jobs
+	Jobs     []Job     // problems first
+	Now      time.Time // by the server's clock
+	Problems []Problem
+	Schemas  []Schema // whose jobs were read
+}
+
+// Schema is a place with tables of jobs.
+type Schema struct {
+	Datname, Name string
+	HasAttempts   bool
 }
 
 // Job describes a scheduled job. Times come from the server's clock. It has no field for the text of an error, which
@@ -21,6 +27,7 @@ type List struct {
 type Job struct {
 	Target   string         `json:"target"`
 	Datname  string         `json:"datname"`
+	Schema   string         `json:"schema"`
 	Lock     string         `json:"lock"` // empty if no lock of the target has the key
 	Key      string         `json:"key"`
 	Name     string         `json:"name"`
@@ -37,24 +44,51 @@ type Job struct {
 	LastAttemptAt      *time.Time `json:"last_attempt_at,omitempty"`
 	LastAttemptSeconds float64    `json:"last_attempt_seconds,omitempty"`
 	Replica            string     `json:"replica,omitempty"` // of the last attempt
+
+	watchedAs string // the lock under which the target watches the job's election in this database, if it does
 }
 
-// Problem says why the jobs of a target are unknown.
+// Problem says why some jobs of a target are unknown, or only partly known.
 type Problem struct {
 	Target  string `json:"target"`
 	Datname string `json:"datname"` // empty if it is unknown
+	Schema  string `json:"schema"`  // empty if it concerns the whole database
 	Error   string `json:"error"`
 	Grant   string `json:"grant,omitempty"` // the SQL that shows the jobs
+	Kind    Kind   `json:"-"`
 }
 
-func newJob(cfg Config, datname string, j jobtable.Job) Job {
-	return Job{
-		Target: cfg.Target, Datname: datname, Lock: lockName(cfg.Locks, datname, j.Election), Key: j.Election,
-		Name: j.Name, Spec: j.Spec, Zone: j.Zone, State: j.State, Running: j.IsRunning, Failures: j.Failures,
-		NextDue: j.NextDue, LastSuccess: optional(j.LastSuccess), PausedUntil: optional(j.PausedUntil),
-		LastErrorAt: optional(j.ErrorAt), LastAttemptAt: optional(j.Began), LastAttemptSeconds: j.Took.Seconds(),
-		Replica: j.Replica,
+// Kind says how much a [Problem] hides.
+type Kind int
+
+// The kinds.
+const (
+	Unread   Kind = iota // the jobs could not be read
+	Vague                // the exporter could not look yet, and nothing suggests that there are jobs
+	Partial              // the jobs are listed, but something about them is missing
+	Excluded             // the key jobs tells the exporter not to look
+)
+
+func newJob(cfg Config, in Schema, j jobtable.Job, watched []lockwatch.LockState) Job {
+	job := Job{
+		Target: cfg.Target, Datname: in.Datname, Schema: in.Name, Lock: lockName(cfg.Locks, in.Datname, j.Election),
+		Key: j.Election, Name: j.Name, Spec: j.Spec, Zone: j.Zone, State: j.State, Running: j.IsRunning,
+		Failures: j.Failures, NextDue: j.NextDue, LastSuccess: optional(j.LastSuccess),
+		PausedUntil: optional(j.PausedUntil), LastErrorAt: optional(j.ErrorAt), LastAttemptAt: optional(j.Began),
+		LastAttemptSeconds: j.Took.Seconds(), Replica: j.Replica,
 	}
+	for _, lock := range cfg.Locks {
+		isHere := func(l lockwatch.LockState) bool { return l.Lock == lock.Name && l.Datname == in.Datname }
+		if job.watchedAs == "" && lock.Key.String() == j.Election && slices.ContainsFunc(watched, isHere) {
+			job.watchedAs = lock.Name
+		}
+	}
+	return job
+}
+
+// Sort puts problems first, and otherwise keeps the order.
+func Sort(jobs []Job) {
+	slices.SortStableFunc(jobs, func(a, b Job) int { return b.State.Urgency() - a.State.Urgency() })
 }
 
 // lockName returns the name of the lock with the key. Of several, it prefers one that lists the database.

@@ -5,127 +5,159 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
-	"github.com/plexsphere/leader-exporter/internal/pgconnect"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
-// applicationName tells the session from the watcher's, unless the connection string sets a name.
-const applicationName = "leader-exporter-jobs"
-
-// These limits keep a malicious server from filling the memory. They leave room for all that jobtable reads.
+// The most that is read of one database. Any role that may create a table decides what there is.
 const (
-	maxMessage  = 1 << 20
-	maxReceived = 34 << 20
+	maxSchemas = 100
+	maxJobs    = 10_000
 )
 
 var errStandby = errors.New("the server is a hot standby, which does not know which jobs run")
 
-// reading is what one connection has found. It does not change.
+// reading is what the exporter has found in one database. It does not change.
 type reading struct {
+	List
 	at       time.Time // when it ended
-	now      time.Time // the same by the server's clock
 	datname  string
 	hasTable bool
-	jobs     []Job
-	problem  *Problem
 }
 
-// read connects, reads the jobs, and disconnects.
-func read(ctx context.Context, cfg Config) reading {
-	r := reading{datname: cfg.Database}
-	if grant, err := r.fill(ctx, cfg); err != nil {
-		text := jobtable.Shorten(strings.Join(strings.Fields(err.Error()), " "))
-		r.problem = &Problem{Target: cfg.Target, Datname: r.datname, Error: text, Grant: grant}
-	}
-	return r
+// visit makes one reading.
+type visit struct {
+	reading
+	cfg      Config
+	settings *pgx.ConnConfig
+	database string // behind a pooler, this can differ from datname
+	conn     *pgconn.PgConn
 }
 
-// fill does the work of read. With an error, it returns the statements that repair it, if it knows them.
-func (r *reading) fill(ctx context.Context, cfg Config) (grant string, _ error) {
-	base, err := cfg.ConnConfig()
-	if err != nil {
-		return "", err
+// read connects to a database, reads the jobs of each schema, and disconnects. An empty database means that of the
+// connection string. If it cannot look, what previous says about the tables still holds.
+func read(ctx context.Context, cfg Config, database string, previous reading) reading {
+	v := &visit{cfg: cfg, reading: reading{datname: cmp.Or(previous.datname, database), hasTable: previous.hasTable}}
+	var err error
+	if v.settings, err = cfg.ConnConfig(); err == nil {
+		v.database = cmp.Or(database, v.settings.Database, v.settings.User)
+		v.datname = cmp.Or(v.datname, v.database)
+		err = v.readSchemas(ctx)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, cfg.Timeout, fmt.Errorf("no answer within %v", cfg.Timeout))
-	defer cancel()
-	r.datname = cmp.Or(cfg.Database, base.Database, base.User)
-	conn, err := connect(ctx, base, r.datname)
-	if refusal := new(pgconn.PgError); errors.As(err, &refusal) && refusal.Code == "42501" {
-		return fmt.Sprintf("GRANT CONNECT ON DATABASE %s TO %s", pgx.Identifier{r.datname}.Sanitize(),
-			pgx.Identifier{base.User}.Sanitize()), fmt.Errorf("the role %s may not connect to look for jobs", base.User)
+	if v.conn != nil {
+		safesql.Close(v.conn)
 	}
-	if err != nil {
-		return "", err
+	if refusal := new(pgconn.PgError); v.conn == nil && errors.As(err, &refusal) && refusal.Code == "42501" {
+		v.note(Unread, "", fmt.Errorf("the role %s may not connect to look for jobs", v.settings.User),
+			fmt.Sprintf("GRANT CONNECT ON DATABASE %s TO %s", pgx.Identifier{v.datname}.Sanitize(),
+				pgx.Identifier{v.settings.User}.Sanitize()))
+	} else if err != nil {
+		v.note(Unread, "", err, "")
 	}
-	defer safesql.Close(conn)
-	tables, err := jobtable.Find(ctx, conn, cfg.Schema)
-	switch {
-	case errors.Is(err, jobtable.ErrNoTable):
-		return "", nil
-	case err != nil:
-		return "", err
-	}
-	r.hasTable = true
-	// Behind a pooler, the database can have another name than in the connection string.
-	name, err := safesql.Query(ctx, conn, "SELECT current_database()")
-	if err != nil {
-		return "", err
-	}
-	if len(name.Rows) == 1 && len(name.Rows[0]) == 1 {
-		r.datname = jobtable.Shorten(string(name.Rows[0][0]))
-	}
-	switch {
-	case tables.Grant != "":
-		return tables.Grant, fmt.Errorf("the role %s may not read the tables of jobs", tables.Role)
-	case conn.ParameterStatus("in_hot_standby") == "on": // with several hosts, the watcher may have found another
-		return "", errStandby
-	}
-	stored, now, err := tables.Read(ctx, conn, false)
-	if err != nil {
-		return "", err
-	}
-	r.now = now
-	for _, j := range stored {
-		r.jobs = append(r.jobs, newJob(cfg, r.datname, j))
-	}
-	return "", nil
+	v.at = time.Now()
+	return v.reading
 }
 
-// connect opens a connection to a database of the server.
-func connect(ctx context.Context, base *pgx.ConnConfig, database string) (*pgconn.PgConn, error) {
-	config := base.Config.Copy()
-	config.Database, config.MaxProtocolMessageBodyLen = database, maxMessage
-	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], applicationName)
-	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := base.DialFunc(ctx, network, address)
-		if err != nil {
-			return nil, err
+// readSchemas returns an error that concerns the whole database. A schema that fails does not hide the others.
+func (v *visit) readSchemas(ctx context.Context) error {
+	var all []jobtable.Tables
+	if err := v.step(ctx, func(ctx context.Context) (err error) {
+		all, err = v.find(ctx)
+		return err
+	}); err != nil {
+		return err
+	}
+	for i, tables := range all {
+		if i == maxSchemas || len(v.Jobs) > maxJobs {
+			return fmt.Errorf("the exporter stops after %d schemas or %d jobs: choose a schema with the key jobs",
+				maxSchemas, maxJobs)
 		}
-		return &limitedConn{Conn: conn}, nil
+		if tables.Grant != "" {
+			v.note(Unread, tables.Schema, fmt.Errorf("the role %s may not read the tables of jobs", tables.Role),
+				tables.Grant)
+			continue
+		}
+		err := v.step(ctx, func(ctx context.Context) error { return v.readSchema(ctx, tables) })
+		if v.conn == nil {
+			return err
+		}
+		if err != nil {
+			v.note(Unread, tables.Schema, err, "")
+		}
 	}
-	pgconnect.ShareTimeout(ctx, config)
-	return pgconn.ConnectConfig(ctx, config)
+	return nil
 }
 
-// limitedConn fails after it has received more than maxReceived.
-type limitedConn struct {
-	net.Conn
-	received atomic.Int64 // pgx may read in the background
+// step calls do with a connection and a time limit. It leaves conn nil if it cannot connect.
+func (v *visit) step(ctx context.Context, do func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, v.cfg.Timeout, fmt.Errorf("no answer within %v", v.cfg.Timeout))
+	defer cancel()
+	if v.conn == nil || v.conn.IsClosed() {
+		if v.conn, err = connect(ctx, v.settings, v.database); err != nil {
+			return err
+		}
+	}
+	return do(ctx)
 }
 
-func (c *limitedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if c.received.Add(int64(n)) > maxReceived {
-		return 0, fmt.Errorf("the server sent more than %d MiB", maxReceived>>20)
+// find returns the tables to read.
+func (v *visit) find(ctx context.Context) (wanted []jobtable.Tables, _ error) {
+	// A pooler repeats the parameter in_hot_standby of its first login, also after a failover.
+	server, err := safesql.Query(ctx, v.conn, safesql.ReadOnly+"SELECT current_database(), pg_is_in_recovery()")
+	if err != nil {
+		return nil, err
 	}
-	return n, err
+	if len(server.Rows) != 1 || len(server.Rows[0]) != 2 {
+		return nil, errors.New("the server did not name its database")
+	}
+	v.datname = jobtable.Shorten(string(server.Rows[0][0]))
+	all, err := jobtable.FindAll(ctx, v.conn)
+	if err != nil {
+		return nil, err
+	}
+	for _, tables := range all {
+		if v.cfg.Schema == "" || tables.Schema == v.cfg.Schema {
+			wanted = append(wanted, tables)
+		}
+	}
+	if len(wanted) < len(all) {
+		v.note(Excluded, "", fmt.Errorf("the key jobs leaves out all schemas but %s", v.cfg.Schema), "")
+	}
+	// With several hosts, the watcher may have found another server.
+	if v.hasTable = len(wanted) > 0; v.hasTable && string(server.Rows[0][1]) == "t" {
+		return nil, errStandby
+	}
+	return wanted, nil
+}
+
+func (v *visit) readSchema(ctx context.Context, tables jobtable.Tables) error {
+	stored, now, err := tables.Read(ctx, v.conn, false)
+	if err != nil {
+		return err
+	}
+	schema := Schema{Datname: v.datname, Name: jobtable.Shorten(tables.Schema), HasAttempts: tables.Attempts != ""}
+	v.Now, v.Schemas = now, append(v.Schemas, schema)
+	watched := v.cfg.Snapshot().Locks
+	for _, j := range stored {
+		v.Jobs = append(v.Jobs, newJob(v.cfg, schema, j, watched))
+	}
+	if !schema.HasAttempts {
+		v.note(Partial, tables.Schema, fmt.Errorf(`%w, so failures and runs do not show: "leader-exporter jobs sql" `+
+			"prints its SQL", jobtable.ErrNoAttempts), "")
+	}
+	return nil
+}
+
+// note adds a problem. grant has the statements that repair it, if they are known.
+func (v *visit) note(kind Kind, schema string, err error, grant string) {
+	v.Problems = append(v.Problems, Problem{
+		Target: v.cfg.Target, Datname: v.datname, Schema: jobtable.Shorten(schema), Kind: kind, Grant: grant,
+		Error: jobtable.Shorten(strings.Join(strings.Fields(err.Error()), " ")),
+	})
 }

@@ -1,12 +1,13 @@
-// Package jobs provides the scheduled jobs of a target to the status page and the API.
+// Package jobs provides the scheduled jobs of a target to the metrics, the status page and the API.
 //
-// It reads them only while somebody asks, on a connection that lasts for one reading. So it shares nothing with polls
-// and scrapes, and costs nothing while nobody looks (ADR 45).
+// It reads them on a connection that lasts for one reading, so no poll and no scrape waits for a table (ADR 45).
 package jobs
 
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,14 +16,12 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// The time between two readings, in poll intervals of at most a second.
-const (
-	rereadAfter = 10 // if the database has the table
-	retryAfter  = 60 // if it has none, or refuses the connection
-)
+// pace is the time between two readings of a database, in poll intervals of at most a second.
+type pace struct{ withTable, withoutTable time.Duration }
 
-// maxAge is how long the jobs of a reading are shown while the next one is under way.
-const maxAge = time.Minute
+// steady is the pace while nobody looks, and onRequest that for the page and the API.
+func steady() pace    { return pace{withTable: 60, withoutTable: 900} }
+func onRequest() pace { return pace{withTable: 10, withoutTable: 60} }
 
 // Slots limits how many readings run at once. All readers of a process share one.
 type Slots chan struct{}
@@ -32,41 +31,93 @@ func NewSlots() Slots { return make(Slots, 16) }
 
 // Config configures a [Reader].
 type Config struct {
-	Target       string
-	Locks        []lockwatch.Lock
-	Database     string                          // empty for that of the connection string
-	Schema       string                          // empty for the only one that has the table
+	Target string
+	Labels map[string]string // of the target's metrics
+	Locks  []lockwatch.Lock
+
+	Database string // the first in which to look; empty for that of the connection string
+	IsNamed  bool   // the user has named Database, so the reader looks in no other
+	Schema   string // empty for each one that has the tables
+
 	ConnConfig   func() (*pgx.ConnConfig, error) // one goroutine at a time calls it
 	Snapshot     func() lockwatch.Snapshot       // of the target's watcher
+	WasHeld      func(datname, lock string) bool // according to the history
 	PollInterval time.Duration
-	Timeout      time.Duration // of one reading, including the connection
+	Timeout      time.Duration // to connect and find the tables, and to read those of one schema
 	Slots        Slots
 	Logger       *slog.Logger
 }
 
-// Reader has the last reading of one target. Goroutines may share it.
+// Reader has the last readings of one target. Goroutines may share it.
 type Reader struct {
-	cfg Config
-	ctx context.Context //nolint:containedctx // a reading outlives the request that starts it
+	cfg     Config
+	ctx     context.Context //nolint:containedctx // a reading outlives the request that starts it
+	metrics descriptors
+	logged  map[Problem]bool // only update uses it
 
-	mu      sync.Mutex    // guards the fields below
-	last    reading       // zero before the first
-	started time.Time     // of the reading that is under way
-	done    chan struct{} // closed when that reading ends; nil if there is none
+	mu        sync.Mutex         // guards the fields below
+	databases []string           // in which to look; the first is Config.Database
+	excluded  []string           // databases that would be among them without Config.IsNamed
+	last      map[string]reading // by database; replaced, never changed
+	newTerm   time.Time          // when a poll last saw a term begin or end
+	started   time.Time          // of the readings that are under way
+	done      chan struct{}      // closed when these end; nil if there are none
 }
 
 // NewReader returns a reader that can read until ctx ends. It starts nothing.
-func NewReader(ctx context.Context, cfg Config) *Reader { return &Reader{cfg: cfg, ctx: ctx} }
+func NewReader(ctx context.Context, cfg Config) *Reader {
+	return &Reader{cfg: cfg, ctx: ctx, metrics: newDescriptors(cfg), databases: []string{cfg.Database}}
+}
 
 // Target returns the name of the target.
 func (r *Reader) Target() string { return r.cfg.Target }
 
-// Refresh starts the readings that are due, and waits for them until ctx ends. It waits for no reading that began more
-// than patience ago, so a server that hangs does not slow down every request.
+// Note learns from a poll where to look, and starts the readings that are due. It does not wait for them.
+func (r *Reader) Note(s lockwatch.Snapshot) {
+	if obstacle(s) != "" {
+		return
+	}
+	others := r.otherDatabases(s)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(s.Changes) > 0 {
+		r.newTerm = time.Now()
+	}
+	// Behind a pooler, the first database can have another name than the watcher sees.
+	others = slices.DeleteFunc(others, func(name string) bool { return name == r.last[r.cfg.Database].datname })
+	if r.cfg.IsNamed {
+		r.excluded, others = others, nil
+	}
+	r.databases = append([]string{r.cfg.Database}, others...)
+	r.start(steady())
+}
+
+// otherDatabases returns those in which a lock is or was held, and those that a lock names, except Config.Database.
+func (r *Reader) otherDatabases(s lockwatch.Snapshot) (names []string) {
+	for _, state := range s.Locks {
+		lock := r.cfg.Locks[slices.IndexFunc(r.cfg.Locks, func(l lockwatch.Lock) bool { return l.Name == state.Lock })]
+		isFirst := state.Datname == r.cfg.Database || r.cfg.Database == "" && len(lock.Databases) == 0
+		if !isFirst && (state.Term != nil || slices.Contains(lock.Databases, state.Datname) ||
+			r.cfg.WasHeld(state.Datname, state.Lock)) {
+			names = append(names, state.Datname)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Refresh starts the readings that are due for a request, and waits for them until ctx ends. It waits for no reading
+// that began more than patience ago, so a server that hangs does not slow down every request.
 func Refresh(ctx context.Context, readers []*Reader, patience time.Duration) {
 	started, done := make([]time.Time, len(readers)), make([]chan struct{}, len(readers))
 	for i, r := range readers {
-		started[i], done[i] = r.startIfDue()
+		canRead := obstacle(r.cfg.Snapshot()) == ""
+		r.mu.Lock()
+		if canRead {
+			r.start(onRequest())
+		}
+		started[i], done[i] = r.started, r.done
+		r.mu.Unlock()
 	}
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
@@ -84,26 +135,10 @@ func Refresh(ctx context.Context, readers []*Reader, patience time.Duration) {
 	}
 }
 
-// startIfDue returns the reading that is under way, if there is one. While the watcher has no connection, it starts
-// none, which could take the last one that the role may open.
-func (r *Reader) startIfDue() (started time.Time, done chan struct{}) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	polls := time.Duration(retryAfter)
-	if r.last.hasTable {
-		polls = rereadAfter
-	}
-	isDue := time.Since(r.last.at) >= polls*min(r.cfg.PollInterval, time.Second)
-	if r.done == nil && isDue && r.ctx.Err() == nil && r.obstacle() == "" {
-		r.started, r.done = time.Now(), make(chan struct{})
-		go r.update() // Wait waits for it
-	}
-	return r.started, r.done
-}
-
-// obstacle says why the target cannot be read now. It is empty if it can.
-func (r *Reader) obstacle() string {
-	switch s := r.cfg.Snapshot(); {
+// obstacle says why the target cannot be read now. It is empty if it can. While the watcher has no connection, a
+// reading could take the last one that the role may open.
+func obstacle(s lockwatch.Snapshot) string {
+	switch {
 	case s.Err != nil:
 		return "the target is down"
 	case s.InRecovery:
@@ -113,53 +148,64 @@ func (r *Reader) obstacle() string {
 	}
 }
 
-// update replaces the last reading.
-func (r *Reader) update() {
-	var next reading
-	select {
-	case r.cfg.Slots <- struct{}{}:
-		next = read(r.ctx, r.cfg)
-		<-r.cfg.Slots
-	case <-r.ctx.Done():
+// start starts the readings that are due, unless some are under way. The caller holds mu.
+func (r *Reader) start(p pace) {
+	if r.done != nil || r.ctx.Err() != nil {
+		return
 	}
-	next.at = time.Now()
-	r.mu.Lock()
-	previous, done := r.last, r.done
+	unit := min(r.cfg.PollInterval, time.Second)
+	var due []string
+	for _, database := range r.databases {
+		last, wait := r.last[database], p.withoutTable
+		if last.hasTable {
+			wait = p.withTable
+		} else if last.at.Sub(r.newTerm) < steady().withTable*unit { // a new leader may be about to create the tables
+			wait = steady().withTable
+		}
+		if time.Since(last.at) >= wait*unit {
+			due = append(due, database)
+		}
+	}
+	if len(due) > 0 {
+		r.started, r.done = time.Now(), make(chan struct{})
+		go r.update(due) // Wait waits for it
+	}
+}
+
+// update replaces the readings of these databases, one after another.
+func (r *Reader) update(databases []string) {
+	for _, database := range databases {
+		select {
+		case r.cfg.Slots <- struct{}{}:
+			r.keep(database, read(r.ctx, r.cfg, database, r.last[database])) // only this goroutine replaces r.last
+			<-r.cfg.Slots
+		case <-r.ctx.Done():
+		}
+	}
 	if r.ctx.Err() == nil {
-		r.last = next
+		r.logChanges()
 	}
-	r.done = nil
-	r.mu.Unlock()
-	defer close(done)
-	switch {
-	case r.ctx.Err() != nil:
-	case next.problem != nil && previous.problem == nil:
-		r.cfg.Logger.WarnContext(r.ctx, "cannot show the jobs", slog.String("reason", next.problem.Error))
-	case next.problem == nil && previous.problem != nil:
-		r.cfg.Logger.InfoContext(r.ctx, "can show the jobs again")
-	}
-}
-
-// List returns what is known now, without waiting. The list is empty if the database has no table of jobs.
-func (r *Reader) List() List {
 	r.mu.Lock()
-	last := r.last
-	r.mu.Unlock()
-	isRead := !last.at.IsZero()
-	if isRead && !last.hasTable && last.problem == nil {
-		return List{}
-	}
-	reason := r.obstacle()
-	if reason == "" && (!isRead || last.problem == nil && time.Since(last.at) > maxAge) {
-		reason = "the exporter is still reading the jobs"
-	}
-	if reason != "" {
-		return List{Problem: &Problem{Target: r.cfg.Target, Datname: last.datname, Error: reason}, IsVague: !last.hasTable}
-	}
-	return List{Jobs: last.jobs, Problem: last.problem, Now: last.now.Add(time.Since(last.at))}
+	defer r.mu.Unlock()
+	close(r.done)
+	r.done = nil
 }
 
-// Wait waits for the reading that is under way. Call it after the context of [NewReader] has ended.
+// keep stores a reading, and forgets those of databases in which the reader no longer looks.
+func (r *Reader) keep(database string, next reading) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ctx.Err() != nil {
+		return
+	}
+	last := map[string]reading{}
+	maps.Copy(last, r.last)
+	last[database] = next
+	maps.DeleteFunc(last, func(name string, _ reading) bool { return !slices.Contains(r.databases, name) })
+	r.last = last
+}
+
+// Wait waits for the readings that are under way. Call it after the context of [NewReader] has ended.
 func (r *Reader) Wait() {
 	r.mu.Lock()
 	done := r.done

@@ -150,10 +150,16 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 		OnSnapshot: func(snapshot lockwatch.Snapshot) {
 			s.history.Record(r.target.Name, snapshot)
 			s.notePoll(r.target, snapshot)
+			if !r.target.Jobs.Off {
+				r.jobs.Note(snapshot)
+			}
 		},
 		Logger: s.logger,
 	})
-	r.jobs = r.target.newReader(ctx, r.watcher, s.slots, s.logger)
+	r.jobs = r.target.newReader(ctx, jobs.Config{
+		Snapshot: r.watcher.Snapshot, WasHeld: r.target.statusTarget(s.history.WasHeld).WasHeld,
+		Slots: s.slots, Logger: s.logger,
+	})
 	r.run = func() {
 		defer close(r.done)
 		_ = r.watcher.Run(ctx) // always nil
@@ -205,6 +211,9 @@ func (s *Set) Collect(metrics chan<- prometheus.Metric) {
 	s.reloadSucceeded.Collect(metrics)
 	s.reloadedAt.Collect(metrics)
 	s.metrics.Load().Collect(metrics)
+	for _, reader := range s.Jobs() {
+		reader.Collect(metrics)
+	}
 }
 
 // Close stops all watchers and waits for them.

@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
@@ -56,7 +58,7 @@ func (c Config) targets(file config.Config) (all []target) {
 // newWatcher returns a watcher for the target, which can connect until ctx ends. cfg has the settings that the
 // configuration does not contain.
 func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch.Watcher {
-	cfg.ConnConfig, cfg.Locks = t.Source.Connector(ctx), t.Locks
+	cfg.ConnConfig, cfg.Locks = t.pollConnector(ctx), t.Locks
 	cfg.PollInterval, cfg.PollTimeout = t.options.PollInterval, t.options.PollTimeout
 	cfg.MaxDutyCycle, cfg.CheckInterval = t.options.MaxDutyCycle, t.checkInterval
 	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))
@@ -67,15 +69,29 @@ func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch
 	return w
 }
 
-// newReader returns a reader for the jobs of the target, which can connect until ctx ends.
-func (t target) newReader(ctx context.Context, w *lockwatch.Watcher, slots jobs.Slots, log *slog.Logger) *jobs.Reader {
-	return jobs.NewReader(ctx, jobs.Config{
-		Target: t.Name, Locks: t.Locks, Database: t.JobsDatabase(), Schema: t.Jobs.Schema,
-		ConnConfig: t.Source.Connector(ctx), Snapshot: w.Snapshot,
-		PollInterval: cmp.Or(t.options.PollInterval, lockwatch.DefaultPollInterval),
-		Timeout:      cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout),
-		Slots:        slots, Logger: log.With(slog.String("target", t.Name)),
-	})
+// pollConnector fails if the password command has used up the time of the poll, which would else blame the network.
+func (t target) pollConnector(ctx context.Context) func() (*pgx.ConnConfig, error) {
+	connector, limit := t.Source.Connector(ctx), cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
+	return func() (*pgx.ConnConfig, error) {
+		begin := time.Now()
+		settings, err := connector()
+		if took := time.Since(begin); err == nil && t.Source.PasswordCommand.Args != nil && took >= limit {
+			return nil, fmt.Errorf("%s: the command took %v, but a poll may take only %v: raise --poll.timeout",
+				t.Source.PasswordCommand.Origin, took.Round(100*time.Millisecond), limit)
+		}
+		return settings, err
+	}
+}
+
+// newReader returns a reader for the jobs of the target, which can connect until ctx ends. cfg has the settings that
+// the configuration does not contain.
+func (t target) newReader(ctx context.Context, cfg jobs.Config) *jobs.Reader {
+	cfg.Target, cfg.Labels, cfg.Locks, cfg.ConnConfig = t.Name, t.Labels, t.Locks, t.Source.Connector(ctx)
+	cfg.Database, cfg.IsNamed, cfg.Schema = t.JobsDatabase(), t.Jobs.Database != "", t.Jobs.Schema
+	cfg.PollInterval = cmp.Or(t.options.PollInterval, lockwatch.DefaultPollInterval)
+	cfg.Timeout = cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
+	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))
+	return jobs.NewReader(ctx, cfg)
 }
 
 // WasHeld reports whether the history has a term of the lock in the database. Several goroutines call it at once.

@@ -3,11 +3,9 @@ package web
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
-	"github.com/plexsphere/leader-exporter/internal/jobtable"
 )
 
 // How long a request waits for a reading of the jobs. The page waits less, because it soon asks again.
@@ -53,8 +51,10 @@ func (h *handler) jobs(w http.ResponseWriter, r *http.Request) {
 	response := JobsResponse{Jobs: []jobs.Job{}, Problems: []jobs.Problem{}}
 	for _, reader := range h.readers(names) {
 		list := reader.List()
-		if p := list.Problem; p != nil && (p.Datname == "" || matches(names.Get("datname"), p.Datname)) {
-			response.Problems = append(response.Problems, *p)
+		for _, p := range list.Problems {
+			if p.Kind != jobs.Excluded && (p.Datname == "" || matches(names.Get("datname"), p.Datname)) {
+				response.Problems = append(response.Problems, p)
+			}
 		}
 		for _, job := range list.Jobs {
 			if matches(names.Get("datname"), job.Datname) && matches(names.Get("lock"), job.Lock) {
@@ -62,11 +62,6 @@ func (h *handler) jobs(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
-	slices.SortStableFunc(response.Jobs, func(a, b jobs.Job) int { return urgency(b.State) - urgency(a.State) })
+	jobs.Sort(response.Jobs)
 	writeJSON(w, response)
-}
-
-// urgency is higher for states that come first. It is 0 for a healthy job.
-func urgency(s jobtable.State) int {
-	return 1 + slices.Index([]jobtable.State{jobtable.Paused, jobtable.Overdue, jobtable.Interrupted, jobtable.Failing}, s)
 }

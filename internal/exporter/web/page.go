@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
@@ -24,7 +23,8 @@ var files embed.FS
 func newPageTemplate() *template.Template {
 	return template.Must(template.New("page.html").Funcs(template.FuncMap{
 		"text": deref[string], "number": deref[int], "time": formatTime, "duration": status.Duration, "age": age,
-		"ranges": ranges, "rangeName": rangeName, "termEnd": termEnd, "termDuration": termDuration, "jobTone": jobTone,
+		"ranges": ranges, "rangeName": rangeName, "termEnd": termEnd, "termDuration": termDuration,
+		"jobsLead": jobsLead, "took": took,
 	}).ParseFS(files, "page.html"))
 }
 
@@ -56,8 +56,9 @@ type page struct {
 	Locks   []lockRow // the most urgent first
 	Error   string    // why terms are missing or are not saved
 
-	OtherJobs   []*jobTable // of elections whose lock is not in Locks
-	OmittedJobs int         // of further such elections
+	OtherJobs    []*jobTable // of elections whose lock is not in Locks
+	OmittedJobs  int         // of further such elections
+	troubledJobs int
 }
 
 // lockRow is a lock on the page.
@@ -68,8 +69,8 @@ type lockRow struct {
 	Timeline  timeline
 	Truncated bool // there may be older terms in the range
 
-	Jobs        *jobTable     // nil if there are none
-	JobsProblem *jobs.Problem // in one row of the target
+	Jobs     *jobTable // nil if there are none
+	JobNotes jobNotes
 
 	snapshot lockwatch.Snapshot // of the target
 }
@@ -139,7 +140,9 @@ func (h *handler) page(r *http.Request, span time.Duration) *page {
 	slices.SortStableFunc(p.Locks, func(a, b lockRow) int {
 		return cmp.Or(cmp.Compare(a.Answer.Tone, b.Answer.Tone), cmp.Compare(b.Jobs.urgency(), a.Jobs.urgency()))
 	})
-	p.Summary = summary(p.Locks)
+	if p.Summary = summary(p.Locks); p.troubledJobs > 0 {
+		p.Summary += ", " + trouble(p.troubledJobs)
+	}
 	return p
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
 )
 
@@ -24,15 +25,21 @@ type jobTable struct {
 	rows int
 }
 
+// jobNotes has the problems with reading jobs that stand under one lock.
+type jobNotes struct {
+	Shown []jobs.Problem
+	More  int
+}
+
 // addJobs puts the jobs of each election under its lock. Jobs whose lock is not on the page get a place of their own.
 func (p *page) addJobs(readers []*jobs.Reader) {
 	type election struct{ target, datname, key string }
 	var order []election
-	tables, problems := make(map[election]*jobTable), make(map[string]*jobs.Problem)
+	tables := make(map[election]*jobTable)
 	for _, reader := range readers {
 		list := reader.List()
-		if !list.IsVague {
-			problems[reader.Target()] = list.Problem
+		for _, problem := range list.Problems {
+			p.addJobsProblem(problem)
 		}
 		for _, job := range list.Jobs {
 			e := election{job.Target, job.Datname, job.Key}
@@ -44,13 +51,13 @@ func (p *page) addJobs(readers []*jobs.Reader) {
 	}
 	for _, table := range tables {
 		table.rows = max(minTableJobs, min(maxTableJobs, maxPageJobs/len(tables)))
+		p.troubledJobs += table.troubled()
 	}
 	for i := range p.Locks {
 		row := &p.Locks[i]
 		e := election{row.Target, row.Datname, row.Key}
-		row.Jobs, row.JobsProblem = tables[e], problems[row.Target]
+		row.Jobs = tables[e]
 		delete(tables, e)
-		delete(problems, row.Target)
 	}
 	const most = 20 // the owner of the table decides how many elections it has
 	for _, e := range order {
@@ -64,16 +71,71 @@ func (p *page) addJobs(readers []*jobs.Reader) {
 	}
 }
 
+// addJobsProblem puts the problem under a lock in its database, or else under the first lock of its target.
+func (p *page) addJobsProblem(problem jobs.Problem) {
+	const most = 5
+	isOfTarget := func(l lockRow) bool { return l.Target == problem.Target }
+	i := slices.IndexFunc(p.Locks, func(l lockRow) bool { return isOfTarget(l) && l.Datname == problem.Datname })
+	if i < 0 {
+		i = slices.IndexFunc(p.Locks, isOfTarget)
+	}
+	if i < 0 || problem.Kind == jobs.Vague {
+		return
+	}
+	if notes := &p.Locks[i].JobNotes; len(notes.Shown) < most {
+		notes.Shown = append(notes.Shown, problem)
+	} else {
+		notes.More++
+	}
+}
+
+// jobsLead begins the sentence about a problem.
+func jobsLead(p jobs.Problem) string {
+	if p.Kind == jobs.Partial {
+		return "Cannot show all about scheduled jobs"
+	}
+	return "Cannot show scheduled jobs"
+}
+
 // urgency is that of the most urgent job. It is 0 without jobs.
 func (t *jobTable) urgency() int {
 	if t == nil {
 		return 0
 	}
-	return urgency(t.Jobs[0].State)
+	return t.Jobs[0].State.Urgency()
 }
 
-// HasProblem reports whether a job is red.
-func (t *jobTable) HasProblem() bool { return t.Jobs[0].State.IsProblem() }
+// troubled returns the number of jobs whose work stands still.
+func (t *jobTable) troubled() int {
+	if n := slices.IndexFunc(t.Jobs, func(j jobs.Job) bool { return !j.State.IsProblem() }); n >= 0 {
+		return n
+	}
+	return len(t.Jobs)
+}
+
+// Trouble says how many jobs have problems. It is empty if none has.
+func (t *jobTable) Trouble() string {
+	if t == nil {
+		return ""
+	}
+	return trouble(t.troubled())
+}
+
+func trouble(jobs int) string {
+	switch jobs {
+	case 0:
+		return ""
+	case 1:
+		return "1 job has a problem"
+	default:
+		return fmt.Sprint(jobs, " jobs have problems")
+	}
+}
+
+// HasSeveralSchemas reports whether the name alone may not identify a job.
+func (t *jobTable) HasSeveralSchemas() bool {
+	return slices.ContainsFunc(t.Jobs, func(j jobs.Job) bool { return j.Schema != t.Jobs[0].Schema })
+}
 
 // Shown returns the jobs that get a row.
 func (t *jobTable) Shown() []jobs.Job { return t.Jobs[:min(len(t.Jobs), t.rows)] }
@@ -105,14 +167,22 @@ func (t *jobTable) Relative(at time.Time) string {
 	return age(t.Now, at) + " ago"
 }
 
-// jobTone returns the colour of a job's state.
-func jobTone(state jobtable.State) tone {
+// Tone returns the colour of a job's state. Only a replica knows how long a run may take, so a long one is not green.
+func (t *jobTable) Tone(j jobs.Job) tone {
 	switch {
-	case state.IsProblem():
+	case j.State.IsProblem():
 		return toneBad
-	case state == jobtable.Paused:
+	case j.State == jobtable.Paused, j.Running && t.Now.Sub(deref(j.LastAttemptAt)) > jobtable.OverdueAfter:
 		return toneUnsure
 	default:
 		return toneGood
 	}
+}
+
+// took formats the length of an attempt.
+func took(seconds float64) string {
+	if seconds < 1 {
+		return fmt.Sprintf("%.0f ms", max(1, 1000*seconds))
+	}
+	return status.Duration(seconds)
 }
