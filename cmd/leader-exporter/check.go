@@ -17,6 +17,9 @@ import (
 // check polls each target once, prints the state of all locks, and returns the exit code for the worst one.
 func (p *program) check(ctx context.Context) int {
 	file, err := p.load()
+	if err == nil && p.election != "" {
+		file, err = file.Only(p.election, p.targets.File != "")
+	}
 	if err != nil {
 		return p.invalid(err)
 	}

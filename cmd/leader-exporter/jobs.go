@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/prometheus/common/model"
 	"github.com/spf13/cobra"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
-	"github.com/plexsphere/leader-exporter/internal/pgconnect"
-	"github.com/plexsphere/leader-exporter/internal/safesql"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 	"github.com/plexsphere/leader-exporter/schedule"
 )
@@ -30,8 +30,10 @@ type jobsCommand struct {
 	job             schedule.Ref
 	pauseFor        model.Duration
 
-	conn   *pgx.Conn
-	tables jobtable.Tables
+	elections config.Elections
+	conn      *pgx.Conn
+	tables    jobtable.Tables
+	stored    jobtable.Job // the one to change, as it was before; zero if it could not be read
 }
 
 // newJobs returns the command jobs with the commands below it.
@@ -40,19 +42,23 @@ func (p *program) newJobs() *cobra.Command {
 	jobs := c.newCommand("jobs", "List the scheduled jobs, problems first, or change one.", c.list)
 	jobs.SuggestionsMinimumDistance = 2
 	p.declareOutput(jobs, "table")
+	list := c.newCommand("list", "List the scheduled jobs. This is the default.", c.list)
+	p.declareOutput(list, "table")
 	pause := c.newCommand("pause NAME", "Keep a job from starting for a while.", c.pause)
 	pause.Flags().Var(&c.pauseFor, "for", "How long the pause lasts, such as 30m or 7d.")
-	changes := []*cobra.Command{
+	commands := []*cobra.Command{
+		list,
 		c.newCommand("run NAME", "Make the leader run a job now.", c.runNow),
 		c.newCommand("skip NAME", "Give up the due times of a job that have passed.", c.skip),
 		pause,
 		c.newCommand("resume NAME", "End the pause of a job.", c.resume),
 		c.newCommand("remove NAME", "Delete the rows of a job that the service no longer has.", c.remove),
 	}
-	for _, cmd := range append(changes, jobs) {
-		cmd.Flags().StringVar(&c.job.Election, "election", "", "The `name` or key of the election. Default: any.")
+	for _, cmd := range append(commands, jobs) {
+		cmd.Flags().StringVar(&c.job.Election, "election", "", "The `name` or key of the election. Default: any, but a "+
+			"change stays within the configured elections if one of them has a name.")
 	}
-	jobs.AddCommand(changes...)
+	jobs.AddCommand(commands...)
 	jobs.AddCommand(c.newCommand("sql", "Print the SQL that creates the table for pauses and errors.", c.printSQL))
 	return jobs
 }
@@ -87,7 +93,7 @@ func (c *jobsCommand) newCommand(use, short string, do func(context.Context) err
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&c.target, "target", "", "The `name` of the target, if the configuration has several.")
-	flags.StringVar(&c.datname, "datname", "", "The `database` of the jobs. Default: as for the status page.")
+	flags.StringVar(&c.datname, "datname", "", "The `database` of the jobs. Default: where the leader is.")
 	flags.StringVar(&c.job.Schema, "schema", "", "The `schema` of the jobs' tables. Default: the only one that has them.")
 	return cmd
 }
@@ -101,44 +107,25 @@ func (c *jobsCommand) execute(ctx context.Context, do func(context.Context) erro
 	timeout := cmp.Or(c.targets.PollTimeout, file.PollTimeout, lockwatch.DefaultPollTimeout)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if c.conn, err = c.connect(ctx, file.Targets); err == nil {
-		defer safesql.Close(c.conn.PgConn())
-		if c.tables, err = jobtable.Find(ctx, c.conn.PgConn(), c.job.Schema); err == nil {
-			c.job.Schema = c.tables.Schema
-			err = do(ctx)
-		}
+	defer c.disconnect()
+	if err = c.findTables(ctx, file); err == nil {
+		err = do(ctx)
 	}
 	if err != nil {
-		return c.fail("jobs: %s%s", strings.TrimPrefix(err.Error(), "schedule: "), jobsAdvice(ctx, err))
+		return c.fail("jobs: %s%s", strings.TrimPrefix(err.Error(), "schedule: "), c.advice(ctx, err))
 	}
 	return exitOK
 }
 
-func (c *jobsCommand) connect(ctx context.Context, all []config.Target) (*pgx.Conn, error) {
-	const maxMessage = 16 << 20 // the owner of the tables decides how large a row is
-	var names []string
-	for _, target := range all {
-		if names = append(names, target.Name); target.Name != c.target && (c.target != "" || len(all) > 1) {
-			continue
-		}
-		settings, err := target.Source.Connector(ctx)()
-		if err != nil {
-			return nil, err
-		}
-		settings.Database = cmp.Or(c.datname, target.JobsDatabase(), settings.Database)
-		c.job.Schema = cmp.Or(c.job.Schema, target.Jobs.Schema)
-		settings.RuntimeParams["application_name"] = cmp.Or(settings.RuntimeParams["application_name"], "leader-exporter")
-		settings.MaxProtocolMessageBodyLen = maxMessage
-		settings.DefaultQueryExecMode = pgx.QueryExecModeExec // leaves no prepared statement on a pooler's backend
-		pgconnect.ShareTimeout(ctx, &settings.Config)
-		return pgx.ConnectConfig(ctx, settings)
-	}
-	return nil, fmt.Errorf("set --target to one of %s", strings.Join(names, ", "))
-}
-
-// jobsAdvice returns what to append to an error: the flag or the command that helps.
-func jobsAdvice(ctx context.Context, err error) string {
+// advice returns what to append to an error: the flag or the command that helps.
+func (c *jobsCommand) advice(ctx context.Context, err error) string {
+	const codeReadOnly = "25006"
+	refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
 	switch {
+	case errors.Is(err, schedule.ErrRunning) && c.stored.State == jobtable.Overdue:
+		return "; it " + console.LongRun(c.stored)
+	case isRefusal && refusal.Code == codeReadOnly && c.isStandby(ctx):
+		return ": the server is a hot standby: connect to the primary"
 	case errors.Is(err, jobtable.ErrNoTable):
 		return ": set --datname and --schema to those of the replicas, or wait until their first job has started"
 	case errors.Is(err, jobtable.ErrSeveralSchemas):

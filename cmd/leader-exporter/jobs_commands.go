@@ -21,49 +21,72 @@ func (c *jobsCommand) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	jobs := slices.DeleteFunc(all, func(j jobtable.Job) bool { return !jobtable.IsElection(j.Election, c.job.Election) })
+	jobs := slices.DeleteFunc(all, func(j jobtable.Job) bool { return !c.isWanted(j) })
 	if len(jobs) == 0 && c.job.Election != "" {
-		return fmt.Errorf("election %q has no jobs: without --election, the list shows the keys of all", c.job.Election)
+		return fmt.Errorf("election %q has no jobs: without --election, the list shows those of all", c.job.Election)
 	}
 	if c.tables.Attempts == "" {
 		c.fail(`warning: %v, so failures do not show: "leader-exporter jobs sql" prints its SQL`, jobtable.ErrNoAttempts)
 	}
-	if c.conn.PgConn().ParameterStatus("in_hot_standby") == "on" {
+	if c.isStandby(ctx) {
 		c.fail("warning: the server is a hot standby, on which a running job shows as interrupted")
 	}
-	if err := console.PrintJobs(c.stdout, c.output, jobs); err != nil {
+	if err := console.PrintJobs(c.stdout, c.output, jobs, c.electionName); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}
 	return nil
 }
 
+// change finds the job, changes it, and prints its new state, which do returns.
+func (c *jobsCommand) change(ctx context.Context, do func(schedule.Ref) (string, error)) (err error) {
+	job := c.job
+	if job.Election, err = c.chooseElection(ctx); err != nil {
+		return err
+	}
+	state, err := do(job)
+	if err != nil {
+		return err
+	}
+	if job.Election != "" {
+		state += " (election " + c.electionName(job.Election) + ")"
+	}
+	console.Printf(c.stdout, "job %s %s\n", job.Name, state)
+	return nil
+}
+
 func (c *jobsCommand) runNow(ctx context.Context) error {
-	return c.confirm(schedule.RunNow(ctx, c.conn, c.job), "is due now")
+	err := c.change(ctx, func(job schedule.Ref) (string, error) { return "is due now", schedule.RunNow(ctx, c.conn, job) })
+	if err == nil && c.stored.State == jobtable.Overdue {
+		fmt.Fprintln(c.stdout, "It was overdue already, so it may not start: the leader may lack the job, or may be "+
+			`waiting for the pool or a drain. If your service no longer has the job, use "jobs remove".`)
+	}
+	return err
 }
 
 func (c *jobsCommand) skip(ctx context.Context) error {
-	next, err := schedule.Skip(ctx, c.conn, c.job)
-	return c.confirm(err, "is next due at "+console.Time(next))
+	return c.change(ctx, func(job schedule.Ref) (string, error) {
+		next, err := schedule.Skip(ctx, c.conn, job)
+		return "is next due at " + console.Time(next), err
+	})
 }
 
 func (c *jobsCommand) pause(ctx context.Context) error {
-	until, err := schedule.Pause(ctx, c.conn, c.job, time.Duration(c.pauseFor))
-	return c.confirm(err, "is paused until "+console.Time(until))
+	return c.change(ctx, func(job schedule.Ref) (string, error) {
+		until, err := schedule.Pause(ctx, c.conn, job, time.Duration(c.pauseFor))
+		return "is paused until " + console.Time(until), err
+	})
 }
 
 func (c *jobsCommand) resume(ctx context.Context) error {
-	return c.confirm(schedule.Resume(ctx, c.conn, c.job), "is no longer paused")
+	return c.change(ctx, func(job schedule.Ref) (string, error) {
+		return "is no longer paused", schedule.Resume(ctx, c.conn, job)
+	})
 }
 
 func (c *jobsCommand) remove(ctx context.Context) error {
-	return c.confirm(schedule.Remove(ctx, c.conn, c.job),
-		"is removed; if your service still has it, it returns without its pause, and runs if it is due")
-}
-
-// confirm prints the job's new state unless there is an error, which it returns.
-func (c *jobsCommand) confirm(err error, state string) error {
+	err := c.change(ctx, func(job schedule.Ref) (string, error) { return "is removed", schedule.Remove(ctx, c.conn, job) })
 	if err == nil {
-		console.Printf(c.stdout, "job %s %s\n", c.job.Name, state)
+		fmt.Fprintln(c.stdout, "If your service still has it, it returns without its pause, and runs if it is due.")
 	}
 	return err
 }

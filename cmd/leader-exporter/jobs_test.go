@@ -51,9 +51,10 @@ func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
 	wantJobs(t, exitFailed, "GRANT SELECT ON public.plexsphere_schedule TO "+role)
 	execute("GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule TO " + role)
 
-	wantJobs(t, exitOK, `(?s)\ninvoices +1886156915/1 +overdue +2026-12-25T21:05:00Z .*warning: there is no table`)
-	wantJobs(t, exitOK, `^job invoices is next due at .*T2[01]:05:00Z\n$`, "skip", "invoices")
-	wantJobs(t, exitOK, `^job invoices is due now\n$`, "run", "invoices")
+	wantJobs(t, exitOK, `(?s)\ninvoices +background-leader +overdue +2026-12-25T21:05:00Z .*warning: there is no`)
+	wantJobs(t, exitOK, `^job invoices is due now.*\n.*may lack the job, or .* the pool or a drain`, "run", "invoices")
+	wantJobs(t, exitOK, `^job invoices is next due at .*T2[01]:05:00Z \(election background-leader\)\n$`, "skip", "invoices")
+	wantJobs(t, exitOK, `^job invoices is due now \(election background-leader\)\n$`, "run", "invoices")
 	wantJobs(t, exitFailed, `GRANT SELECT, INSERT, UPDATE, DELETE ON`, "remove", "invoices")
 	wantJobs(t, exitFailed, `"leader-exporter jobs sql" prints`, "pause", "invoices")
 
@@ -65,7 +66,8 @@ func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
 		ORDER BY name)::text FROM plexsphere_schedule_attempts`).Scan(&hours); err != nil || hours != "{24,168}" {
 		t.Errorf("the pauses last %s hours, %v", hours, err)
 	}
-	wantJobs(t, exitOK, `^NAME.*\no'Brien .* overdue .*\nsweep .* paused until .*\n$`, "--election=billing")
+	wantJobs(t, exitOK, `^NAME.*\no'Brien .* overdue .* 0 +\d+\nsweep +billing +paused .*\n  paused until .*\n$`,
+		"list", "--election=billing")
 	wantJobs(t, exitOK, `^job invoices is no longer paused`, "resume", "invoices")
 	wantJobs(t, exitOK, `{"name":"invoices","key":"1886156915/1","state":"ok","running":false,`, "--output=json")
 }
@@ -81,7 +83,7 @@ func TestJobsNamesTheRepairOfEachMistake(t *testing.T) {
 		`--for=soon`:             {"pause", "invoices", "--for=soon"},
 		`must be positive`:       {"pause", "invoices", "--for=0s"},
 		`no such job: "leader-exporter jobs" lists`:   {"run", "invoice"},
-		`1886156915/-1936341012.*with --election`:     {"skip", "sweep"},
+		`1936341012 or background-leader: choose`:     {"skip", "sweep"},
 		`election "mail" has no jobs`:                 {"--election=mail"},
 		`no table plexsphere_schedule: set --datname`: {"--schema=other"},
 		`jobs: there is no table`:                     {two, "--target=one"},
@@ -101,6 +103,22 @@ func TestJobsNamesTheRepairOfEachMistake(t *testing.T) {
 		"targets: [{name: one, dsn: '"+db.Server.DSN("postgres")+"', jobs: {database: "+db.Name+", schema: other}}]")))
 }
 
+func TestJobsPrefersTheConfiguredElection(t *testing.T) {
+	_, execute := releasedJobs(t)
+	execute(schedule.AttemptsSQL + `; UPDATE plexsphere_schedule SET name = '@nightly' WHERE name = 'leap-day'`)
+	wantJobs(t, exitOK, `^job @nightly is paused .* \(election background-leader\)\n$`, "pause", "@nightly")
+	t.Setenv("LEADER_EXPORTER_ELECTION", "billing")
+	wantJobs(t, exitFailed, `another election: set --election to background-leader\n$`, "pause", "invoices")
+	wantJobs(t, exitOK, `^job sweep is paused .* \(election billing\)\n$`, "pause", "sweep")
+	wantJobs(t, exitOK, `(?s)\ninvoices +background-leader +overdue.*\nsweep +background-leader +overdue.*`+
+		`\nsweep +billing +paused`)
+	wantJobs(t, exitOK, `\(election background-leader\)`, "pause", "invoices", "--election=background-leader")
+
+	execute(`INSERT INTO plexsphere_schedule SELECT 'many', n, '@daily', 'UTC', now() FROM generate_series(0, 10000) AS n`)
+	wantJobs(t, exitOK, `^job sweep is no longer paused \(election billing\)`, "resume", "sweep")
+	wantJobs(t, exitFailed, "no such job", "resume", "invoices")
+}
+
 func TestJobsPrintsNamesAndErrorsAsText(t *testing.T) {
 	_, execute := releasedJobs(t)
 	execute(strings.ReplaceAll(schedule.AttemptsSQL+`; TRUNCATE plexsphere_schedule;
@@ -111,7 +129,7 @@ func TestJobsPrintsNamesAndErrorsAsText(t *testing.T) {
 		args  []string
 		lines int
 	}{
-		{nil, 2},
+		{nil, 3},
 		{[]string{"--output=json"}, 1},
 		{[]string{"pause", hostileName}, 1},
 		{[]string{"skip", hostileName}, 1},
@@ -124,7 +142,7 @@ func TestJobsPrintsNamesAndErrorsAsText(t *testing.T) {
 			t.Errorf("jobs %q prints %q", test.args, text)
 		}
 	}
-	wantJobs(t, exitOK, ` 2 +\S+Z Zoë中\\u001b\[2J`)
+	wantJobs(t, exitOK, ` 2 +0\n(.*\n)?  last error at \S+Z: Zoë中\\u001b\[2J`)
 	var job struct{ Name, Error string }
 	err := json.Unmarshal([]byte(wantJobs(t, exitOK, "", "--output=json")), &job)
 	if err != nil || job.Name != hostileName || job.Error != hostileName {

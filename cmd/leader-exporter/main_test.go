@@ -25,7 +25,7 @@ type afterTests struct{ m *testing.M }
 func (a afterTests) Run() int { return pgtest.Run(a.m) }
 
 func TestMain(m *testing.M) {
-	testscript.Main(afterTests{m}, map[string]func(){"leader-exporter": main})
+	testscript.Main(afterTests{m}, map[string]func(){"leader-exporter": main, "crashing-replica": crashingReplica})
 }
 
 // TestScripts runs the scripts in testdata. Each has an empty database ($DSN), a database that does not answer ($DOWN),

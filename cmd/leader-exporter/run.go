@@ -81,10 +81,11 @@ type program struct {
 	lifecycle   bool
 	pprof       bool
 
-	code   int    // exit code of the command
-	output string // format of check, watch and terms
-	terms  termsOptions
-	rules  alerts.Params
+	code     int    // exit code of the command
+	output   string // format of check, watch and terms
+	election string // of check
+	terms    termsOptions
+	rules    alerts.Params
 }
 
 // run parses the command line, runs the command, and returns the exit code.
@@ -119,6 +120,7 @@ func (p *program) newRoot(ctx context.Context) *cobra.Command {
 	serve := newCommand("serve", "Serve metrics, the API and the status page. This is the default.", p.serve)
 	check := newCommand("check", "Poll each server once and print who leads.", p.check)
 	p.declareOutput(check, "table")
+	check.Flags().StringVar(&p.election, "election", "", "The `name` or key of the election. Default: all that are set.")
 	watch := newCommand("watch", "Print a line for each change of the leader until Ctrl-C.", p.watch)
 	p.declareOutput(watch, "text")
 	terms := newCommand("terms", "Print who led when, newest first.", p.printTerms)

@@ -2,8 +2,10 @@ package cli
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -38,6 +40,10 @@ func translate(root *cobra.Command, args []string) ([]string, error) {
 			done = append(done, "--"+negated.Name+"=false")
 		case strings.HasPrefix(arg, "@"):
 			lines, err := readArguments(arg[1:])
+			if errors.Is(err, fs.ErrNotExist) && takesName(root, done) {
+				done = append(done, arg)
+				continue
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -59,6 +65,12 @@ func translate(root *cobra.Command, args []string) ([]string, error) {
 		}
 	}
 	return done, nil
+}
+
+// takesName reports whether the arguments select a command that takes a name, which may begin with @.
+func takesName(root *cobra.Command, args []string) bool {
+	cmd, _, err := root.Find(args)
+	return err == nil && strings.HasSuffix(cmd.Use, " NAME")
 }
 
 func isManual(cmd *cobra.Command) bool { return cmd.Name() == "manual" }

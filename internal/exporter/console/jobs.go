@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -32,8 +33,9 @@ type jobJSON struct {
 	Error       string         `json:"error,omitzero"`
 }
 
-// PrintJobs prints scheduled jobs: as lines of JSON if format is json, otherwise as a table.
-func PrintJobs(w io.Writer, format string, jobs []jobtable.Job) error {
+// PrintJobs prints scheduled jobs: as lines of JSON if format is json, otherwise as a table. electionName returns
+// what the table shows for the key of an election.
+func PrintJobs(w io.Writer, format string, jobs []jobtable.Job, electionName func(key string) string) error {
 	if format == "json" {
 		encoder := json.NewEncoder(Writer{w})
 		for _, j := range jobs {
@@ -48,28 +50,53 @@ func PrintJobs(w io.Writer, format string, jobs []jobtable.Job) error {
 		}
 		return nil
 	}
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NAME\tELECTION\tSTATE\tLAST SUCCESS\tNEXT DUE\tREPLICA\tFAILURES\tLAST ERROR")
+	// The details would break the columns, so they join the rows afterwards.
+	var rows strings.Builder
+	table := tabwriter.NewWriter(&rows, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NAME\tELECTION\tSTATE\tLAST SUCCESS\tNEXT DUE\tREPLICA\tFAILURES\tMISSED")
+	details := []string{""}
 	for _, j := range jobs {
-		printJob(table, j)
+		details = append(details, printJob(table, j, electionName(j.Election)))
 	}
-	return table.Flush()
+	_ = table.Flush() // a Builder does not fail
+	var text strings.Builder
+	for row := range strings.Lines(rows.String()) {
+		text.WriteString(row + details[0])
+		details = details[1:]
+	}
+	_, err := io.WriteString(w, text.String())
+	return err
 }
 
-// printJob prints a row of the table.
-func printJob(table io.Writer, j jobtable.Job) {
-	state, lastError := string(j.State), "-"
-	if j.State == jobtable.Paused {
-		state += " until " + Time(j.PausedUntil)
+// printJob prints a row of the table, and returns the lines that belong below it.
+func printJob(table io.Writer, j jobtable.Job, election string) string {
+	const longestName = 40 // one name must not widen all rows
+	var details strings.Builder
+	name, state := j.Name, string(j.State)
+	if letters := []rune(name); len(letters) > longestName {
+		name = string(letters[:longestName-1]) + "…"
+		Printf(&details, "  name: %s\n", j.Name)
 	}
 	if j.IsRunning && j.State != jobtable.Running {
 		state += ", running"
 	}
-	if j.Error != "" || !j.ErrorAt.IsZero() {
-		lastError = Time(j.ErrorAt) + " " + j.Error
+	switch {
+	case j.State == jobtable.Paused:
+		Printf(&details, "  paused until %s\n", Time(j.PausedUntil))
+	case j.State == jobtable.Overdue && j.IsRunning:
+		Printf(&details, "  %s\n", LongRun(j))
 	}
-	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\n",
-		j.Name, j.Election, state, Time(j.LastSuccess), Time(j.NextDue), cmp.Or(j.Replica, "-"), j.Failures, lastError)
+	if j.Error != "" || !j.ErrorAt.IsZero() {
+		Printf(&details, "  last error at %s: %s\n", Time(j.ErrorAt), j.Error)
+	}
+	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%v\n",
+		name, election, state, Time(j.LastSuccess), Time(j.NextDue), cmp.Or(j.Replica, "-"), j.Failures, j.Missed)
+	return details.String()
+}
+
+// LongRun says what to do about a run that is overdue.
+func LongRun(j jobtable.Job) string {
+	return fmt.Sprintf("has run since %s: if it hangs, restart the replica %s", Time(j.Began), j.Replica)
 }
 
 // Time formats a time in UTC, to the second. It returns a dash for the zero time.
