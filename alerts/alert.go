@@ -15,6 +15,7 @@ import (
 //	$election    the same with the name of the election, if it has one, such as "deployment prod, election billing"
 //	$owner       " of $deployment", or nothing for an exporter that has these labels only on its targets
 //	$labelNames  the names of these labels
+//	$unlabelled  a sentence that says so if one of these labels is missing
 //	$holder      a sentence that names the session that has the lock, if the exporter knows it
 //	$waiting     a sentence that names the replica that waits for a transaction of an earlier leader, if one does
 //	$failure     a sentence that says why the exporter cannot ask the database, if it cannot
@@ -94,6 +95,8 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 		"$owner", "{{ if and $labels."+strings.Join(p.GroupBy, " $labels.")+" }} of "+deployment+"{{ end }}",
 		"$election", election,
 		"$labelNames", strings.Join(p.GroupBy, " or "),
+		"$unlabelled", "{{ if not (and $labels."+strings.Join(p.GroupBy, " $labels.")+") }} Their series lack the label "+
+			strings.Join(p.GroupBy, " or ")+", so they may belong to different installations: add it to the scrape.{{ end }}",
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
 		"$holder", holderSentence(a, p),
 		"$waiting", waitingSentence(p),

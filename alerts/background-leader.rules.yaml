@@ -8,6 +8,7 @@ groups:
   - name: background-leader
     interval: 15s
     rules:
+      # Nobody leads, or no leader lasts. A takeover needs at most 5 check intervals, and a scrape to show it.
       - alert: BackgroundLeaderMissing
         expr: |
           max by (deployment, election) (
@@ -75,6 +76,7 @@ groups:
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q} == 0)` (or $labels.deployment "") | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
+      # Several replicas claimed to lead 2m ago, and in every scrape since.
       - alert: BackgroundLeaderMultiple
         expr: |
           count by (deployment, election) (max by (deployment, election, instance) (
@@ -92,10 +94,11 @@ groups:
         annotations:
           summary: Several replicas lead the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
-            For at least 2m, {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.
+            For at least 2m, {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q} == 0` (or $labels.deployment "") (or $labels.election "") | query }}
               {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
+      # A replica claims to lead, but the exporter sees a free lock. The wait outlasts the last sample of a dead leader.
       - alert: BackgroundLeaderPhantom
         expr: |
           max by (deployment, election) (last_over_time(plexsphere_background_leader[2m10s])) == 1
@@ -113,6 +116,7 @@ groups:
   - name: background-leader-tickets
     interval: 1m
     rules:
+      # The longest gap that the exporter or the replicas have just seen end. The subquery keeps it for 5m.
       - alert: BackgroundLeaderGap
         expr: |
           max_over_time((
@@ -151,6 +155,7 @@ groups:
           summary: The background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} had no leader for a while.
           description: For at least {{ $value | humanizeDuration }}, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} led. That is the longest recent gap, and it has ended. A healthy handover takes at most one check interval.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderGap.md
+      # The longest overlap that the replicas have just seen end. The subquery keeps it for 5m.
       - alert: BackgroundLeaderOverlap
         expr: |
           max_over_time((
@@ -177,6 +182,7 @@ groups:
           summary: The background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} had several leaders for a while.
           description: For at least {{ $value | humanizeDuration }}, several replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} led at the same time. That is the longest recent overlap, and it has ended. Unguarded work may have run twice.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderOverlap.md
+      # More terms have begun than a rolling restart explains: one per replica, one more, and 0.5 for rounding.
       - alert: BackgroundLeaderFlapping
         expr: |
           max by (deployment, election) (
@@ -192,6 +198,7 @@ groups:
           summary: The leader of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} changes too often.
           description: Within the last 20m, {{ $value | printf "%.0f" }} terms have started in deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. A rolling restart causes fewer. Each handover interrupts background work.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderFlapping.md
+      # A replica leads, but over half of a standby's checks fail. It makes one every 5 seconds.
       - alert: BackgroundLeaderStandbyFailing
         expr: |
           count by (deployment, election) (max by (deployment, election, instance) (
@@ -204,6 +211,7 @@ groups:
           summary: Standby replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} cannot get the leader lock.
           description: For at least 5m, most attempts of {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} to get the leader lock have failed. They cannot take over when the leader stops. Their logs say why.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderStandbyFailing.md
+      # The holder is silent, although the server should end its session after 4 check intervals.
       - alert: BackgroundLeaderHeartbeatStale
         expr: |
           max by (deployment, election, target, datname)
@@ -222,6 +230,7 @@ groups:
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
               {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderHeartbeatStale.md
+      # The holder has none of the expected application names.
       - alert: BackgroundLeaderForeignHolder
         expr: |
           max by (deployment, election, target, datname)
@@ -237,6 +246,7 @@ groups:
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
               {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
+      # Replicas are scraped, or an exporter was within six hours, but no exporter is now.
       - alert: LeaderExporterDown
         expr: |
           group by (deployment) (last_over_time(plexsphere_background_leader[2m10s]) or last_over_time(leader_lock_up[6h]))
@@ -248,6 +258,7 @@ groups:
           summary: No exporter reports on deployment {{ $labels.deployment }}.
           description: For at least 5m, Prometheus has not scraped an exporter that watches deployment {{ $labels.deployment }}. Nothing verifies who leads. If the exporter runs, its label deployment probably differs from that of the replicas.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterDown.md
+      # No exporter can ask the server.
       - alert: LeaderExporterTargetDown
         expr: |
           max by (deployment, target) (last_over_time(leader_lock_up[2m10s])) == 0
@@ -261,6 +272,7 @@ groups:
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q,target=%[2]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q,target=%[2]q} == 0)` (or $labels.deployment "") (or $labels.target "") | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
+      # The server is a hot standby, whose locks are not those of the primary.
       - alert: LeaderExporterOnStandby
         expr: |
           max by (deployment, target) (last_over_time(leader_lock_database_in_recovery[2m10s])) == 1
@@ -271,6 +283,7 @@ groups:
           summary: The exporter watches a hot standby of deployment {{ $labels.deployment }}.
           description: For at least 5m, leader_lock_database_in_recovery has been {{ $value }} for target {{ $labels.target }}, deployment {{ $labels.deployment }}. A standby does not show the locks of the primary, so nothing verifies who leads.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterOnStandby.md
+      # The exporter cannot write its history. In a rollout, two exporters share the file for a short time.
       - alert: LeaderExporterHistoryNotSaved
         expr: |
           min by (deployment, instance) (last_over_time(leader_exporter_history_last_save_successful[2m10s])) == 0
@@ -280,6 +293,7 @@ groups:
           summary: An exporter{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} cannot save its history.
           description: For at least 5m, the exporter {{ $labels.instance }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has kept new terms only in memory. It loses them when it stops. Its status page and its log have the reason.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterHistoryNotSaved.md
+      # No target of the job has the samples that these rules need. In 6m, they expect six or more.
       - alert: BackgroundLeaderSlowScrapes
         expr: |
           max by (deployment, job) (
@@ -295,6 +309,7 @@ groups:
           summary: Prometheus scrapes the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} too rarely for the alert rules.
           description: For at least 11m, the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has had at most {{ $value }} samples in 6m, so alerts can be late, wrong or missing. Set its scrape_interval to 1m or less, or load the rules of leader-exporter rules --scrape-interval with your interval, which can be up to 2m. If the interval is right, many scrapes fail.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderSlowScrapes.md
+      # A pass runs, and none ends. A self-paced loop always runs, but has no count of passes.
       - alert: BackgroundLoopStalled
         expr: |
           max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[2m10s])) == 1
@@ -310,6 +325,7 @@ groups:
           summary: A pass of the background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} hangs.
           description: For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ $labels.deployment }}, and no pass has ended.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopStalled.md
+      # A worker keeps failing, but too slowly to use up its restarts.
       - alert: BackgroundWorkerFailing
         expr: |
           max by (deployment, worker) (increase(plexsphere_worker_restarts_total[6m])) > 0
@@ -320,6 +336,7 @@ groups:
           summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} keeps failing.
           description: For at least 15m, the worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has not run for 6m without a failure.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerFailing.md
+      # A worker has used up its restarts. The wait outlasts the last sample of a replica that is gone.
       - alert: BackgroundWorkerExhausted
         expr: |
           max by (deployment, instance, worker) (last_over_time(plexsphere_worker_exhausted[2m10s])) == 1
@@ -333,58 +350,73 @@ groups:
   - name: background-leader-loops
     interval: 2m
     rules:
+      # Work keeps failing, according to the replicas or to the exporter. Either one is enough.
       - alert: BackgroundLoopFailing
         expr: |
           (
-            # More passes fail than succeed.
-            sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
+            max by (deployment, loop) (
+              # The leader's last pass has failed. A replica that is gone counts for 5m, so a rollout ends nothing.
+              last_over_time(plexsphere_background_loop_consecutive_failures[5m]) > 0
+              unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
+              # Or the database says so about a job.
+              or last_over_time(leader_job_state{verdict="failing"}[5m])
+              unless ignoring (verdict) leader_job_state{verdict!="failing"}
+            )
+            # Or more passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
+            or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
               > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m]))
-            # Or two have failed within six hours, and none has succeeded. This needs no due time, which old replicas lack.
-            or sum by (deployment, loop) (max by (deployment, instance, loop, result)
-              (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h:5m]))) > 1.5
-            and sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h:5m])) == 0
-          )
-          # That says little about a scheduled job, which retries at once. Only jobs have this metric.
-          unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[2m10s])
-          # Or the work has been due for 10m, and has failed on the leader since.
-          or max by (deployment, loop) (
-            (
-              last_over_time(plexsphere_background_loop_consecutive_failures[2m10s])
-              # For a replica that lacks this gauge, a failure within the last hour counts.
-              or on (deployment, instance, loop) increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m])
-            ) > 0
-            and on (deployment, instance, loop) time() - last_over_time(plexsphere_background_loop_due_timestamp_seconds[2m10s]) > 600
-            unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[2m10s])) == 0
+            unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[2m10s])
+            # Or a scraped leader lacks the first gauge: a failure within the hour, and no success for 10m.
+            or sum by (deployment, loop) (
+              increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
+              and plexsphere_background_loop_ticks_total
+              unless on (deployment, instance, loop) plexsphere_background_loop_consecutive_failures
+              unless on (deployment, instance, loop) plexsphere_background_loop_due_timestamp_seconds > time()
+              unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[2m10s])) == 0
+            )
+            unless on (deployment, loop) increase(plexsphere_background_loop_ticks_total{result="ok"}[10m]) > 0
           ) unless on (deployment) background_leader_planned_downtime == 1
-        for: 5m
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} fails.
-          description: 'For at least 5m, most or all passes of the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} have failed. Recently failed passes: {{ $value | printf "%.0f" }}.'
+          description: For at least 10m, most or all passes of the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} have failed. If it is a scheduled job, `leader-exporter jobs` shows its last error.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
+      # Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.
       - alert: BackgroundLoopOverdue
         expr: |
-          time() - min by (deployment, loop) (
-            # When the work became due, according to the leader.
-            last_over_time(plexsphere_background_loop_due_timestamp_seconds[2m10s])
-            unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[2m10s])) == 0
-            # Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
-            # at its first due time. It then gets another period, but at most an hour.
-            or (
-              max by (deployment, loop)
-                (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:1m]))
-              + max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[2m10s]))
-              or min by (deployment, loop) (min_over_time(plexsphere_background_loop_due_timestamp_seconds[26h:5m]))
+          (
+            time() - min by (deployment, loop) (
+              # When the work became due, according to the leader.
+              last_over_time(plexsphere_background_loop_due_timestamp_seconds[2m10s])
+              unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[2m10s])) == 0
+              # Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
+              # at its first due time. It then gets another period, but at most an hour.
+              or (
+                max by (deployment, loop)
+                  (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:1m]))
+                + max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[2m10s]))
+                or min by (deployment, loop) (min_over_time(plexsphere_background_loop_due_timestamp_seconds[26h:5m]))
+              )
+              + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[2m10s])), 3600)
             )
-            + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[2m10s])), 3600)
+            # While a pass runs, the work gets the time for two passes: 20m and twice its Timeout more.
+            - max by (deployment, loop) (
+              last_over_time(plexsphere_background_loop_running[2m10s])
+                * (1200 + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[2m10s]))
+              or last_over_time(plexsphere_background_loop_running[2m10s]) * 1200
+            )
+            > 600
+            # Or the database says so about a job. Without the table of attempts, a run would look like no run.
+            or max by (deployment, loop) (
+              last_over_time(leader_job_state{verdict="overdue"}[5m])
+              unless ignoring (verdict) leader_job_state{verdict!="overdue"}
+              unless ignoring (lock, election, loop, verdict)
+                last_over_time(leader_jobs_attempts_readable[5m]) == 0
+            )
+            # Only a replica knows how long a run may take.
+            unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[2m10s]) == 1
           )
-          # While a pass runs, the work gets the time for two passes: 20m and twice its Timeout more.
-          - max by (deployment, loop) (
-            last_over_time(plexsphere_background_loop_running[2m10s])
-              * (1200 + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[2m10s]))
-            or last_over_time(plexsphere_background_loop_running[2m10s]) * 1200
-          )
-          > 600
           # After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
           unless on (deployment, loop) (
             (last_over_time(plexsphere_background_loop_running[2m10s]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
@@ -404,12 +436,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
-          description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass starts, or each is cut short.
+          description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass starts, or none ends. If it is a scheduled job that your service no longer has, end this alert with `leader-exporter jobs remove`.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   # Series for the dashboards and for an objective. No alert needs them.
   - name: background-leader-records
     interval: 15s
     rules:
+      # 1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than 2m10s.
       - record: background_leader:exactly_one:bool
         expr: |
           (
@@ -424,6 +457,7 @@ groups:
             )
           )
           unless on (deployment) max_over_time(background_leader_planned_downtime[2m:15s]) == 1
+      # The length of a gap of up to 45 minutes that the replicas have just seen end, else 0. See BackgroundLeaderGap.
       - record: background_leader:recent_gap:seconds
         expr: |
           round(max by (deployment, election) (
@@ -445,6 +479,7 @@ groups:
               < max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[3m10s]))
           ) > 5.5 < 2700, 0.1)
           or 0 * max by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
+      # The same for an overlap. See BackgroundLeaderOverlap.
       - record: background_leader:recent_overlap:seconds
         expr: |
           round(max by (deployment, election) (
@@ -460,6 +495,7 @@ groups:
                 max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[3m10s])))
           ) > 5.5, 0.1)
           or 0 * max by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
+      # 1 if the exporter or the replicas have just seen a gap end, else 0.
       - record: background_leader:recent_gap:bool
         expr: |
           max by (deployment, election) (

@@ -103,7 +103,7 @@ func ticketFaults() (all []story) {
 	add("LeaderExporterTargetDown", 7, nil, nil).databaseDown = span{begins, forever}
 	add("LeaderExporterOnStandby", 7, nil, gauge("leader_lock_database_in_recovery", ofTarget, 0, 1))
 	add("LeaderExporterHistoryNotSaved", 7, nil, gauge("leader_exporter_history_last_save_successful", "", 1, 0))
-	add("BackgroundLoopFailing", 13, loop(0, func(now int) int { return since(now) / minute }), nil)
+	add("BackgroundLoopFailing", 15, loop(0, func(now int) int { return since(now) / minute }), nil)
 	add("BackgroundLoopOverdue", 18, loop(0, never), nil)
 	add("BackgroundLoopStalled", 20, loop(1, never), nil)
 	add("BackgroundWorkerFailing", 19, func(now int, export exportFunc) {

@@ -25,3 +25,19 @@ func TestDocumentationListsAllAlerts(t *testing.T) {
 	}
 	golden.RequireSection(t, "../../docs/alert-reference.md", "alerts", table.String())
 }
+
+func TestEachAlertHasItsCommentInTheFile(t *testing.T) {
+	p := Params{}.withDefaults()
+	text, err := Rules(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range sections() {
+		for _, a := range s.alerts {
+			comment := a.expand(p, p.compute, a.comment)
+			if comment == "" || !strings.Contains(string(text), "# "+comment+"\n      - alert: "+a.name+"\n") {
+				t.Errorf("%s lacks the comment %q", a.name, comment)
+			}
+		}
+	}
+}

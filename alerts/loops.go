@@ -1,5 +1,7 @@
 package alerts
 
+import "strings"
+
 const (
 	// grace is how late work may be before an alert begins to wait.
 	grace formula = "max(120 CI, 10 S)"
@@ -20,36 +22,45 @@ func passes(result, window string) string {
 	return "increase(plexsphere_background_loop_ticks_total{" + result + "}[" + window + "])"
 }
 
+// verdict is the exporter's verdict on each job that has this one. It outlasts a failed reading or a restart of the
+// exporter, but ends at once with another verdict.
+func verdict(state string) string {
+	return `last_over_time(leader_job_state{verdict="` + state + `"}[` + minutes.text() + `])
+		unless ignoring (verdict) leader_job_state{verdict!="` + state + `"}`
+}
+
 func loopFailing() alert {
 	return alert{
 		name:     "BackgroundLoopFailing",
 		severity: warning,
-		comment:  "Passes fail, and successes do not make up for it. The value is the number of failed passes.",
+		comment:  "Work keeps failing, according to the replicas or to the exporter. Either one is enough.",
 		expr: "(" + indent(`
-			# More passes fail than succeed.
-			sum by (deployment, loop) (`+passes(failed, "$window")+`)
+			max by (deployment, loop) (
+			  # The leader's last pass has failed. A replica that is gone counts for $window, so a rollout ends nothing.
+			  last_over_time(plexsphere_background_loop_consecutive_failures[$window]) > 0
+			  unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
+			  # Or the database says so about a job.
+			  or`+strings.ReplaceAll(" "+verdict("failing"), "\n", "\n  ")+`
+			)
+			# Or more passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
+			or sum by (deployment, loop) (`+passes(failed, "$window")+`)
 			  > sum by (deployment, loop) (`+passes(succeeded, "$window")+`)
-			# Or two have failed within six hours, and none has succeeded. This needs no due time, which old replicas lack.
-			or sum by (deployment, loop) (max by (deployment, instance, loop, result)
-			  (`+passes(failed, "6h:$window")+`)) > 1.5
-			and sum by (deployment, loop) (`+passes(succeeded, "6h:$window")+") == 0") + `)
-			# That says little about a scheduled job, which retries at once. Only jobs have this metric.
 			unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[$recent])
-			# Or the work has been due for ` + grace.text() + `, and has failed on the leader since.
-			or max by (deployment, loop) (
-			  (
-			    last_over_time(plexsphere_background_loop_consecutive_failures[$recent])
-			    # For a replica that lacks this gauge, a failure within the last hour counts.
-			    or on (deployment, instance, loop) ` + passes(failed, "1h:1m") + `
-			  ) > 0
-			  and on (deployment, instance, loop) time() - ` + due + ` > ` + grace.seconds() + `
-			  ` + notStandby + `
-			) unless on (deployment) background_leader_planned_downtime == 1`,
+			# Or a scraped leader lacks the first gauge: a failure within the hour, and no success for $wait.
+			or sum by (deployment, loop) (
+			  `+passes(failed, "1h:1m")+` > 0
+			  and plexsphere_background_loop_ticks_total
+			  unless on (deployment, instance, loop) plexsphere_background_loop_consecutive_failures
+			  unless on (deployment, instance, loop) plexsphere_background_loop_due_timestamp_seconds > time()
+			  `+notStandby+`
+			)
+			unless on (deployment, loop) `+passes(succeeded, "$wait")+" > 0") +
+			`) unless on (deployment) background_leader_planned_downtime == 1`,
 		window:  minutes,
-		wait:    minutes,
+		wait:    grace,
 		summary: "The background loop {{ $labels.loop }} of $deployment fails.",
 		description: "For at least $wait, most or all passes of the loop {{ $labels.loop }} of $deployment have failed. " +
-			`Recently failed passes: {{ $value | printf "%.0f" }}.`,
+			"If it is a scheduled job, `leader-exporter jobs` shows its last error.",
 	}
 }
 
@@ -73,21 +84,27 @@ func loopOverdue() alert {
 	return alert{
 		name:     "BackgroundLoopOverdue",
 		severity: warning,
-		comment:  "Work has been due for $window, but no pass starts, or each is cut short.",
-		expr: "time() - min by (deployment, loop) (" + indent(`
+		comment:  "Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.",
+		expr: "(" + indent("time() - min by (deployment, loop) ("+indent(`
 			# When the work became due, according to the leader.
 			`+due+`
 			`+notStandby+`
 			# Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
 			# at its first due time. It then gets another period, but at most an hour.
-			or `+starvedDue()) + `)
-			# While a pass runs, the work gets the time for two passes: ` + longer.text() + ` and twice its Timeout more.
+			or `+starvedDue())+`)
+			# While a pass runs, the work gets the time for two passes: `+longer.text()+` and twice its Timeout more.
 			- max by (deployment, loop) (
-			  ` + running + `
-			    * (` + longer.seconds() + ` + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[$recent]))
-			  or ` + running + ` * ` + longer.seconds() + `
+			  `+running+`
+			    * (`+longer.seconds()+` + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[$recent]))
+			  or `+running+` * `+longer.seconds()+`
 			)
-			> ` + grace.seconds() + `
+			> `+grace.seconds()+`
+			# Or the database says so about a job. Without the table of attempts, a run would look like no run.
+			or max by (deployment, loop) (`+indent(verdict("overdue")+`
+			unless ignoring (lock, election, loop, verdict)
+			  last_over_time(leader_jobs_attempts_readable[`+minutes.text()+"]) == 0")+`)
+			# Only a replica knows how long a run may take.
+			unless on (deployment, loop) `+running+" == 1") + `)
 			# After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
 			unless on (deployment, loop) (
 			  (` + running + ` == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
@@ -106,6 +123,7 @@ func loopOverdue() alert {
 		wait:    minutes,
 		summary: "The background loop {{ $labels.loop }} of $deployment is overdue.",
 		description: "For at least $wait, the loop {{ $labels.loop }} of $deployment has been overdue. A replica " +
-			"leads, but no pass starts, or each is cut short.",
+			"leads, but no pass starts, or none ends. If it is a scheduled job that your service no longer has, end this " +
+			"alert with `leader-exporter jobs remove`.",
 	}
 }

@@ -20,14 +20,6 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// equivalentMutants returns the mutants that do not change a rule's behaviour, and why. The keys are the alert and the
-// name of the mutant.
-func equivalentMutants() map[string]map[string]string {
-	all := equivalentOfElection()
-	maps.Copy(all, equivalentOfTickets())
-	return all
-}
-
 // The promtool tests of an alert detect every change of a comparison, label list, duration or line of its rule.
 //
 // Ranges and the steps of subqueries have slack on purpose, because they must fit scrapes every 5 to 60 seconds. So no

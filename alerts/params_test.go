@@ -119,7 +119,8 @@ func TestSelectorAndLabelsAreInEveryRule(t *testing.T) {
 		if strings.Contains(line, "{{") {
 			continue
 		}
-		metrics := strings.Count(line, "plexsphere_") + strings.Count(line, "leader_lock_") +
+		metrics := strings.Count(line, "plexsphere_") +
+			strings.Count(line, "leader_lock_") + strings.Count(line, "leader_job") +
 			strings.Count(line, "leader_exporter_") + strings.Count(line, "background_leader_planned_downtime")
 		if got := strings.Count(line, `region="eu"}`); got != metrics {
 			t.Errorf("%d metrics and %d selectors with the matcher in %q", metrics, got, line)

@@ -142,21 +142,17 @@ type annotations struct {
 	DashboardURL string `yaml:"dashboard_url,omitempty"`
 }
 
-// MarshalYAML implements yaml.Marshaler. It adds the comment.
+// MarshalYAML implements yaml.Marshaler. It adds the comments of the group and of its rules. A method of rule could not
+// do that, because Encode drops the comments of what it encodes.
 func (g group) MarshalYAML() (any, error) {
 	type fields group // without this method
-	return withComment(fields(g), g.comment)
-}
-
-// MarshalYAML implements yaml.Marshaler. It adds the comment.
-func (r rule) MarshalYAML() (any, error) {
-	type fields rule // without this method
-	return withComment(fields(r), r.comment)
-}
-
-func withComment(value any, comment string) (*yaml.Node, error) {
 	var node yaml.Node
-	err := node.Encode(value)
-	node.HeadComment = comment
-	return &node, err
+	if err := node.Encode(fields(g)); err != nil {
+		return nil, err
+	}
+	node.HeadComment = g.comment
+	for i, r := range node.Content[len(node.Content)-1].Content { // Rules is the last field
+		r.HeadComment = g.Rules[i].comment
+	}
+	return &node, nil
 }

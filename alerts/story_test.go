@@ -22,6 +22,7 @@ type story struct {
 	world
 	must   map[string]span // fires all the time in this span
 	may    []string
+	over   int // no alert fires at this time, unless it is 0
 	length int // of the episode that the alert in must reports; the exporter may say a second less
 }
 
@@ -102,6 +103,9 @@ func (r ruler) testCase(t *testing.T, end int, stories []story) string {
 		labels := func(alert string) string { return fmt.Sprintf("{deployment=%q,alertname=%q}", s.name, alert) }
 		for _, alert := range s.may {
 			all.set("story_may"+labels(alert), 0, 1)
+		}
+		if s.over > 0 {
+			expectNothing(s.over, fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name))
 		}
 		for alert, during := range s.must {
 			if during[0]+r.evaluation > min(end, during[1]) {

@@ -49,7 +49,8 @@ type world struct {
 	readings           func(now int) bool // whether the exporter's reading is valid; nil means always
 	noMarkers          bool               // the samples arrive without staleness markers
 	ofReplica, ofLock  func(now int, export exportFunc)
-	scrape, scrapeLock int // the intervals of the two jobs
+	ofEach             func(r replica, now int, export exportFunc) // ofReplica is only for the replica a
+	scrape, scrapeLock int                                         // the intervals of the two jobs
 }
 
 // exportFunc adds a sample to a scrape.
@@ -105,6 +106,9 @@ func (w *world) exportReplica(instance string, now int, export exportFunc) {
 	export(gauge, "", one(slices.ContainsFunc(r.terms, func(s span) bool { return s.has(now) })))
 	if w.ofReplica != nil && instance == "a" {
 		w.ofReplica(now, export)
+	}
+	if w.ofEach != nil {
+		w.ofEach(r, now, export)
 	}
 	if w.replicasAre == gaugeOnly {
 		return

@@ -2,6 +2,20 @@
 rule_files: [../../deploy/prometheus/background-leader.rules.yaml]
 evaluation_interval: 15s
 tests:
+  - name: without the label, the leaders of two deployments look like those of one
+    interval: 15s
+    input_series:
+      - {series: 'plexsphere_background_leader{namespace="prod", instance="a"}', values: '1x20'}
+      - {series: 'plexsphere_background_leader{namespace="stage", instance="b"}', values: '1x20'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: BackgroundLeaderMultiple
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Several replicas lead the background work of deployment .
+              description: 'For at least 2m, 2 replicas of deployment  have claimed to lead at the same time. Background work may run twice. Their series lack the label deployment, so they may belong to different installations: add it to the scrape.'
+              runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
   - name: two replicas lead, in two of three elections
     interval: 1m
     input_series:

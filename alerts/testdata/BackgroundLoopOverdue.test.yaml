@@ -20,7 +20,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, loop: sweep}
             exp_annotations:
               summary: The background loop sweep of deployment prod is overdue.
-              description: For at least 5m, the loop sweep of deployment prod has been overdue. A replica leads, but no pass starts, or each is cut short.
+              description: For at least 5m, the loop sweep of deployment prod has been overdue. A replica leads, but no pass starts, or none ends. If it is a scheduled job that your service no longer has, end this alert with `leader-exporter jobs remove`.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   - name: work may be ten minutes late, and later by two passes while one runs
     interval: 1m
@@ -171,3 +171,39 @@ tests:
           - {labels: '{deployment="planned", loop="idle"}', value: 3}
           - {labels: '{deployment="planned", loop="tick-has-come"}', value: 2}
           - {labels: '{deployment="no-outage", loop="runs"}', value: 4}
+  - name: the exporter's verdict is overdue
+    interval: 1m
+    input_series:
+      - {series: 'leader_jobs_attempts_readable{deployment="prod", schemaname="a"}', values: '1x9'}
+      - {series: 'leader_job_state{deployment="prod", schemaname="a", loop="dropped", verdict="overdue"}', values: '1x9'}
+      - {series: 'leader_job_state{deployment="prod", schemaname="b", loop="dropped", verdict="ok"}', values: '1x9'}
+      - {series: 'leader_job_state{deployment="prod", loop="unread-for-a-while", verdict="overdue"}', values: '1x1 stale _x2 1x4'}
+      - {series: 'leader_job_state{deployment="prod", loop="paused", verdict="overdue"}', values: '1x5 stale'}
+      - {series: 'leader_job_state{deployment="prod", loop="paused", verdict="paused"}', values: '_x6 1x3'}
+      - {series: 'leader_job_state{deployment="prod", loop="on-a-standby", verdict="overdue"}', values: '1x9'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", loop="on-a-standby"}', values: '0x9'}
+      - {series: 'leader_job_state{deployment="prod", loop="has-run", verdict="overdue"}', values: '1x9'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", loop="has-run"}', values: '1 stale'}
+      - {series: 'leader_job_state{deployment="prod", loop="runs", verdict="overdue"}', values: '1x9'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", loop="runs"}', values: '1x9'}
+      - {series: 'leader_job_state{deployment="stage", loop="runs", verdict="overdue"}', values: '1x9'}
+      - {series: 'leader_jobs_attempts_readable{deployment="prod", schemaname="old"}', values: '0 stale'}
+      - {series: 'leader_job_state{deployment="prod", schemaname="old", lock="l", election="e", loop="unread-attempts", verdict="overdue"}', values: '1x12'}
+      - {series: 'leader_jobs_attempts_readable{deployment="prod", schemaname="older"}', values: '0x9'}
+      - {series: 'leader_job_state{deployment="prod", schemaname="older", lock="l", election="e", loop="no-attempts", verdict="overdue"}', values: '1x9'}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (count_over_time(ALERTS{alertname="BackgroundLoopOverdue", alertstate="firing"}[1h]))
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{deployment="prod", loop="dropped"}', value: 5}
+          - {labels: '{deployment="prod", loop="unread-for-a-while"}', value: 5}
+          - {labels: '{deployment="prod", loop="paused"}', value: 1}
+          - {labels: '{deployment="prod", loop="on-a-standby"}', value: 5}
+          - {labels: '{deployment="prod", loop="has-run"}', value: 2}
+          - {labels: '{deployment="stage", loop="runs"}', value: 5}
+  - name: another verdict does not count when its series is gone
+    interval: 30s
+    input_series:
+      - {series: 'leader_job_state{loop="invoices", verdict="ok"}', values: '_ 1 stale _x5 1 stale _x6 1 stale _x4 1 stale'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="BackgroundLoopOverdue"}[1h])', eval_time: 12m, exp_samples: []}

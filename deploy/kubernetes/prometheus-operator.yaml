@@ -110,7 +110,7 @@ spec:
       - alert: BackgroundLeaderMultiple
         annotations:
           description: |-
-            For at least 1m, {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.
+            For at least 1m, {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q} == 0` (or $labels.deployment "") (or $labels.election "") | query }}
               {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
@@ -512,35 +512,37 @@ spec:
       rules:
       - alert: BackgroundLoopFailing
         annotations:
-          description: 'For at least 5m, most or all passes of the loop {{ $labels.loop
-            }} of deployment {{ $labels.deployment }} have failed. Recently failed passes:
-            {{ $value | printf "%.0f" }}.'
+          description: For at least 10m, most or all passes of the loop {{ $labels.loop
+            }} of deployment {{ $labels.deployment }} have failed. If it is a scheduled
+            job, `leader-exporter jobs` shows its last error.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment
             }} fails.
         expr: |
           (
-            # More passes fail than succeed.
-            sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
+            max by (deployment, loop) (
+              # The leader's last pass has failed. A replica that is gone counts for 5m, so a rollout ends nothing.
+              last_over_time(plexsphere_background_loop_consecutive_failures[5m]) > 0
+              unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
+              # Or the database says so about a job.
+              or last_over_time(leader_job_state{verdict="failing"}[5m])
+              unless ignoring (verdict) leader_job_state{verdict!="failing"}
+            )
+            # Or more passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
+            or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
               > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m]))
-            # Or two have failed within six hours, and none has succeeded. This needs no due time, which old replicas lack.
-            or sum by (deployment, loop) (max by (deployment, instance, loop, result)
-              (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[6h:5m]))) > 1.5
-            and sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[6h:5m])) == 0
-          )
-          # That says little about a scheduled job, which retries at once. Only jobs have this metric.
-          unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[1m10s])
-          # Or the work has been due for 10m, and has failed on the leader since.
-          or max by (deployment, loop) (
-            (
-              last_over_time(plexsphere_background_loop_consecutive_failures[1m10s])
-              # For a replica that lacks this gauge, a failure within the last hour counts.
-              or on (deployment, instance, loop) increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m])
-            ) > 0
-            and on (deployment, instance, loop) time() - last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s]) > 600
-            unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0
+            unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[1m10s])
+            # Or a scraped leader lacks the first gauge: a failure within the hour, and no success for 10m.
+            or sum by (deployment, loop) (
+              increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
+              and plexsphere_background_loop_ticks_total
+              unless on (deployment, instance, loop) plexsphere_background_loop_consecutive_failures
+              unless on (deployment, instance, loop) plexsphere_background_loop_due_timestamp_seconds > time()
+              unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0
+            )
+            unless on (deployment, loop) increase(plexsphere_background_loop_ticks_total{result="ok"}[10m]) > 0
           ) unless on (deployment) background_leader_planned_downtime == 1
-        for: 5m
+        for: 10m
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
             or on () last_over_time(plexsphere_background_leader{deployment=%[2]q,namespace!=""}[6h])
@@ -551,32 +553,45 @@ spec:
       - alert: BackgroundLoopOverdue
         annotations:
           description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment
-            }} has been overdue. A replica leads, but no pass starts, or each is cut short.
+            }} has been overdue. A replica leads, but no pass starts, or none ends. If
+            it is a scheduled job that your service no longer has, end this alert with
+            `leader-exporter jobs remove`.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment
             }} is overdue.
         expr: |
-          time() - min by (deployment, loop) (
-            # When the work became due, according to the leader.
-            last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s])
-            unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0
-            # Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
-            # at its first due time. It then gets another period, but at most an hour.
-            or (
-              max by (deployment, loop)
-                (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:1m]))
-              + max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s]))
-              or min by (deployment, loop) (min_over_time(plexsphere_background_loop_due_timestamp_seconds[26h:5m]))
+          (
+            time() - min by (deployment, loop) (
+              # When the work became due, according to the leader.
+              last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s])
+              unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0
+              # Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
+              # at its first due time. It then gets another period, but at most an hour.
+              or (
+                max by (deployment, loop)
+                  (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:1m]))
+                + max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s]))
+                or min by (deployment, loop) (min_over_time(plexsphere_background_loop_due_timestamp_seconds[26h:5m]))
+              )
+              + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s])), 3600)
             )
-            + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s])), 3600)
+            # While a pass runs, the work gets the time for two passes: 20m and twice its Timeout more.
+            - max by (deployment, loop) (
+              last_over_time(plexsphere_background_loop_running[1m10s])
+                * (1200 + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
+              or last_over_time(plexsphere_background_loop_running[1m10s]) * 1200
+            )
+            > 600
+            # Or the database says so about a job. Without the table of attempts, a run would look like no run.
+            or max by (deployment, loop) (
+              last_over_time(leader_job_state{verdict="overdue"}[5m])
+              unless ignoring (verdict) leader_job_state{verdict!="overdue"}
+              unless ignoring (lock, election, loop, verdict)
+                last_over_time(leader_jobs_attempts_readable[5m]) == 0
+            )
+            # Only a replica knows how long a run may take.
+            unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s]) == 1
           )
-          # While a pass runs, the work gets the time for two passes: 20m and twice its Timeout more.
-          - max by (deployment, loop) (
-            last_over_time(plexsphere_background_loop_running[1m10s])
-              * (1200 + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
-            or last_over_time(plexsphere_background_loop_running[1m10s]) * 1200
-          )
-          > 600
           # After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
           unless on (deployment, loop) (
             (last_over_time(plexsphere_background_loop_running[1m10s]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())

@@ -255,7 +255,7 @@ func workScenarios() []scenario {
 				"BackgroundLoopFailing", "warning",
 				map[string]string{"loop": loop},
 				"The background loop actions-timeout of deployment failing fails.",
-				"For at least 30s, most or all passes of the loop actions-timeout of deployment failing have failed. ",
+				"For at least 1m, most or all passes of the loop actions-timeout of deployment failing have failed. ",
 			}},
 			inject: breakLoop("panic"),
 			heal:   whole("BackgroundLoopFailing"),

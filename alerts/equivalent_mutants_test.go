@@ -4,8 +4,9 @@ package alerts_test
 
 import "fmt"
 
-// equivalentOfElection is a part of [equivalentMutants].
-func equivalentOfElection() map[string]map[string]string {
+// equivalentMutants returns the mutants that do not change a rule's behaviour, and why. The keys are the alert and the
+// name of the mutant.
+func equivalentMutants() map[string]map[string]string {
 	const (
 		otherSide = "the other operand has the matcher, and only equal labels match"
 		fraction  = "the change of the counter is extrapolated, so it is practically never equal to the limit"
