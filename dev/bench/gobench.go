@@ -91,12 +91,12 @@ func measureRules(ctx context.Context, b *bench) error {
 	}
 	add := func(what, unit, metric string, maxRatio float64) error {
 		return b.add(row{
-			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], alternative: "release 5bc919b",
-			theirs: found[[2]string{"Rules/5bc919b", metric}], maxRatio: maxRatio,
+			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], alternative: released,
+			theirs: found[[2]string{"Rules/" + releaseCommit, metric}], maxRatio: maxRatio,
 		})
 	}
 	return cmp.Or(
-		add("Samples that the rules load per minute", "samples", "samples/min", 0.1),
+		add("Samples that the rules load per minute", "samples", "samples/min", 1.2),
 		add("Time that their queries take per minute", "ms", "query-ms/min", 0),
 	)
 }

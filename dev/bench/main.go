@@ -78,6 +78,7 @@ func parts() []part {
 		{"loss", measureLoss},
 		{"exporters", measureExporters},
 		{"memory", measureMemory},
+		{"jobs", measureJobs},
 		{"history", measureHistory},
 		{"hostile", measureHostile},
 		{"scale", measureScale},

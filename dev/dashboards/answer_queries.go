@@ -67,7 +67,9 @@ func numberOfOverdueLoops() string {
 	return fmt.Sprintf("sum by (deployment) (%s > bool %s)", lateness(), grace)
 }
 
-func overdueNames() string { return namesOrNone("loop", lateness()+" > "+grace, onLeader("due_timestamp_seconds")) }
+func overdueNames() string {
+	return namesOrNone("loop", lateness()+" > "+grace, onLeader("due_timestamp_seconds"))
+}
 
 func alertNames() string { return namesOrNone("alertname", firingAlerts(), hasRules()) }
 

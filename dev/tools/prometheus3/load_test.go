@@ -13,8 +13,8 @@ const (
 	history = 27 * time.Hour // more than any rule reads
 )
 
-// deployment has the series that the rules read, of 3 replicas with 17 loops and of their exporter. Each replica has
-// led before, and each loop has succeeded on it.
+// deployment has the series that the rules read, of 3 replicas with 17 loops and of their exporter with 20 jobs. Each
+// replica has led before, and each loop has succeeded on it.
 func deployment() testCase {
 	c := testCase{Interval: model.Duration(scrape)}
 	add := func(instance, name, labels string, first, step int) {
@@ -60,6 +60,11 @@ func deployment() testCase {
 	for _, name := range []string{"foreign_holder", "last_gap_seconds", "last_gap_end_timestamp_seconds"} {
 		add("x", "leader_lock_"+name, lock, 0, 0)
 	}
+	const schema = `target="main",datname="app",schemaname="public"`
+	add("x", "leader_jobs_attempts_readable", schema, 1, 0)
+	for n := range 20 {
+		add("x", "leader_job_state", fmt.Sprintf(`%s,lock="background-leader",loop="%d",verdict="ok"`, schema, n), 1, 0)
+	}
 	return c
 }
 
@@ -68,7 +73,7 @@ func deployment() testCase {
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
 		"today":   "../../../deploy/prometheus/background-leader.rules.yaml",
-		"5bc919b": "../../compat/testdata/releases/5bc919b/rules.yaml",
+		"d6e2bae": "../../compat/testdata/releases/d6e2bae/rules.yaml",
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())
