@@ -54,7 +54,9 @@ func (currentHistory) Err() error { return nil }
 
 func (h currentHistory) Terms(q current.Query) (current.Page, error) {
 	page, err := h.History.Terms(history.Query(q))
-	return currentPage(page), err
+	result := currentPage(page)
+	current.RestoreGaps(h.History, result.Terms)
+	return result, err
 }
 
 func currentPage(page history.Page) current.Page {

@@ -75,6 +75,21 @@ func TestHandlerServesWhatAnOlderProgramNotes(t *testing.T) {
 	})
 }
 
+func TestHandlerServesTheGapsOfTheRecorder(t *testing.T) {
+	store, err := history.Open(history.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = store.Close() }()
+	s, recorder := held(), history.NewRecorder(store, nil)
+	s.Locks[0].Verdict, s.Locks[0].Streak = lockwatch.VerdictSilent, lockwatch.Streak{Start: s.At, End: s.At}
+	recorder.Note("a", s)
+	for _, terms := range []api.History{store, recorder} {
+		h := api.New(api.Config{Targets: func() []api.Target { return nil }, History: terms})
+		contains(t, get(h, "/api/v1/terms"), `"cause":"silent"`)
+	}
+}
+
 func TestChangesReportsEachStateOnce(t *testing.T) {
 	var changes api.Changes
 	s, target := held(), api.Target{Name: "a", Locks: []lockwatch.Lock{{Name: "l"}}}

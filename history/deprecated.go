@@ -62,12 +62,16 @@ type Entry struct {
 
 // Store is an open history.
 type Store struct {
+	link
 	terms      current.Synchronous
 	path       string
 	retention  time.Duration
 	isReadOnly bool
 	isClosed   atomic.Bool
 }
+
+// link gives package api the gaps of the terms.
+type link = current.Link
 
 // Open opens or creates a history. It converts a bbolt database, and keeps the original next to it. It fails if the
 // file is damaged, or if another writer still has it after a second.
@@ -76,6 +80,7 @@ func Open(cfg Config) (*Store, error) {
 	s.terms.Store = current.Open(current.Config{
 		Path: cfg.Path, MaxTerms: max(0, cfg.MaxTerms), Logger: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 	})
+	s.link = current.NewLink(s.terms.Store)
 	if err := s.terms.Sync(); err != nil {
 		_ = s.Close() // has the same error
 		return nil, s.wrap("open", err)
@@ -89,6 +94,7 @@ func OpenReadOnly(path string) (_ *Store, err error) {
 	if s.terms.Store, err = current.Read(path); err != nil {
 		return nil, s.wrap("open", err)
 	}
+	s.link = current.NewLink(s.terms.Store)
 	return s, nil
 }
 

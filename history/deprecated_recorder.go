@@ -11,6 +11,7 @@ import (
 
 // Recorder adds snapshots to a Store. Only Run waits for the disk.
 type Recorder struct {
+	link
 	store     *Store
 	logger    *slog.Logger
 	forgotten chan struct{}
@@ -18,7 +19,7 @@ type Recorder struct {
 
 // NewRecorder returns a Recorder that logs when it cannot save.
 func NewRecorder(store *Store, logger *slog.Logger) *Recorder {
-	return &Recorder{store: store, logger: logger, forgotten: make(chan struct{}, 1)}
+	return &Recorder{link: store.link, store: store, logger: logger, forgotten: make(chan struct{}, 1)}
 }
 
 // Note adds the terms of a target's snapshot.

@@ -163,7 +163,7 @@ func (t *lockTracker) confirm(answered []question, timing pollTiming) {
 		case o.activity.HasTerm: // any other session lives, but may have given up the lock
 			o.queriedAt, o.serverNow = q.serverNow, q.serverNow
 		}
-		o.pollTiming, o.lastStatement, o.activity.HeartbeatAge = timing, q.lastStatement, nil
+		o.pollTiming, o.askedAt, o.lastStatement, o.activity.HeartbeatAge = timing, q.serverNow, q.lastStatement, nil
 		if !q.lastStatement.IsZero() {
 			o.activity.HeartbeatAge = new(max(0, q.serverNow.Sub(q.lastStatement)))
 		}

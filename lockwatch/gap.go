@@ -25,7 +25,9 @@ type Leadership struct {
 	OpenGap Gap
 	// Gaps counts the finished gaps of more than 1.1 check intervals. A healthy handover takes less.
 	Gaps uint64
-	// RecentGaps are the last 100 of them, oldest first.
+	// MaxHandover is that limit, as of the last poll that saw a leader.
+	MaxHandover time.Duration
+	// RecentGaps are the last 100 of those gaps, oldest first.
 	RecentGaps []Gap
 	// LastGap is the last finished gap of any length, and LastGapEnd is when a poll saw the next leader. So that a scrape
 	// finds it, a shorter gap replaces it only after six check intervals, and a healthy handover after five minutes.
@@ -79,10 +81,11 @@ func (m *gapMeter) observe(o observation, before, verdict Verdict, beat *heartbe
 func (m *gapMeter) finish(now time.Time, checkInterval time.Duration) {
 	const kept, closeIntervals, longestScrape = 100, 6, 5 * time.Minute
 	gap := m.longest
+	m.MaxHandover = checkInterval + checkInterval/10
 	if m.OpenGap, m.longest = (Gap{}), (Gap{}); gap.Length == 0 {
 		return
 	}
-	handover, keepLonger := checkInterval+checkInterval/10, closeIntervals*checkInterval
+	handover, keepLonger := m.MaxHandover, closeIntervals*checkInterval
 	if gap.Length > handover {
 		m.Gaps++
 		m.RecentGaps = slices.Concat(m.RecentGaps[max(0, len(m.RecentGaps)-kept+1):], []Gap{gap}) // snapshots share it

@@ -99,6 +99,8 @@ type LockState struct {
 	// Unverified is set if the holder counts as a leader only for lack of evidence: the Watcher sees neither the lock of a
 	// term nor the holder's statements. It names what is missing to see them.
 	Unverified Missing
+	// Streak says since when the polls have seen this Verdict. If Known is false, it is the last known one.
+	Streak Streak
 	Leadership
 
 	Holders  int      // number of sessions that hold the lock, in any mode
@@ -123,6 +125,13 @@ type LockState struct {
 
 	// Deprecated: Use HasExpectedNames.
 	Expected bool
+}
+
+// Streak is an unbroken series of polls that saw the same term, Verdict and Unverified. Its times come from the
+// server's clock.
+type Streak struct {
+	After      time.Time // the last poll of the previous streak; zero if there is none
+	Start, End time.Time // its first and its last poll
 }
 
 func (l *LockState) setUnknown() {

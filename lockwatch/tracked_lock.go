@@ -1,6 +1,7 @@
 package lockwatch
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ type observation struct {
 	pollTiming
 	queriedAt    time.Time // when the statement started, by the server's clock
 	serverNow    time.Time // when the server had read the locks, by its clock
+	askedAt      time.Time // when the server answered a poll that did not read the locks; otherwise zero
 	server       Server
 	holders      int
 	waiters      int
@@ -84,9 +86,14 @@ func (l *trackedLock) observe(o observation, resumed ...Term) (changes []Term) {
 	if !l.isUnused() {
 		l.gaps.observe(o, l.state.Verdict, verdict, &l.heartbeat)
 	}
+	unverified, now := l.unverified(o, verdict), cmp.Or(o.askedAt, o.serverNow)
+	if len(changes) > 0 || verdict != l.state.Verdict || unverified != l.state.Unverified {
+		l.state.Streak = Streak{After: l.state.Streak.End, Start: now}
+	}
+	l.state.Streak.End = now
 	l.state.Known, l.state.Holders, l.state.Waiters, l.state.Activity = true, o.holders, o.waiters, o.activity
 	l.state.HeldElsewhere, l.state.HeldAs, l.state.HolderGone, l.state.Expired = o.elsewhere, o.heldAs, false, false
-	l.state.Verdict, l.state.Unverified, l.state.SeenAt, l.previous = verdict, l.unverified(o, verdict), o.at, o
+	l.state.Verdict, l.state.Unverified, l.state.SeenAt, l.previous = verdict, unverified, o.at, o
 	return changes
 }
 

@@ -53,6 +53,26 @@ func playAfter(t *testing.T, resumed []Term, polls ...any) (state LockState, cha
 
 func playStart() time.Time { return time.Date(2026, 12, 2, 3, 0, 0, 0, time.UTC) }
 
+func TestStreakHasThePollsThatSawTheSame(t *testing.T) {
+	a, b, failed := backend(1, 10), backend(2, 20), "failed"
+	second := func(n int) time.Time { return playStart().Add(time.Duration(n) * time.Second) }
+	for name, tc := range map[string]struct {
+		polls             []any
+		after, start, end int
+	}{
+		"one holder":          {[]any{nil, a, a, a}, 0, 1, 3},
+		"another holder":      {[]any{a, a, b, b}, 1, 2, 3},
+		"free":                {[]any{a, nil, nil}, 0, 1, 2},
+		"after a failed poll": {[]any{a, failed, a, a}, 0, 2, 3},
+		"while polls fail":    {[]any{nil, a, a, failed}, 0, 1, 2},
+	} {
+		want := Streak{second(tc.after), second(tc.start), second(tc.end)}
+		if got := play(t, tc.polls...).Streak; got != want {
+			t.Errorf("%s: %v, want %v", name, got, want)
+		}
+	}
+}
+
 // A change has the last poll before each start and end, and the first one after it.
 func TestChangesLimitStartAndEndOfTerms(t *testing.T) {
 	a, b, blind, blindB := backend(1, 10), backend(2, 20), backend(1, 0), backend(2, 0)

@@ -13,6 +13,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers/gorillamux"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
@@ -105,6 +106,7 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 		},
 		"jobs": {response("/api/v1/jobs"), web.JobsResponse{}},
 		"Job":  {schema("Job"), jobs.Job{}}, "JobsProblem": {schema("JobsProblem"), jobs.Problem{}},
+		"Gap":  {schema("Gap"), history.Gap{}},
 		"Term": {schema("Term"), status.Term{}}, "Problem": {schema("Problem"), web.Problem{}},
 	} {
 		var properties, required []string

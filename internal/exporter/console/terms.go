@@ -31,6 +31,7 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 			return err
 		}
 		for _, term := range page.Terms {
+			term.Foreign = false // so that the file of a release prints the same lines as with that release
 			if format != "json" {
 				printTerm(table, term)
 			} else if err := encoder.Encode(term); err != nil {

@@ -14,6 +14,31 @@ import (
 // is deprecated, may use it.
 type Synchronous struct{ *Store }
 
+// Link lets a type of the public package history embed a Store without getting its methods.
+type Link struct{ store *Store }
+
+// NewLink returns a Link to the Store.
+func NewLink(s *Store) Link { return Link{s} }
+
+func (l Link) linked() *Store { return l.store }
+
+// RestoreGaps adds the gaps to terms that came through the public package history, whose entries have none. It does
+// nothing unless their source embeds a [Link].
+func RestoreGaps(source any, terms []Entry) {
+	link, ok := source.(interface{ linked() *Store })
+	if !ok {
+		return
+	}
+	s := link.linked()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for i := range terms {
+		if known, _ := (poll{store: s, target: terms[i].Target}).find(&terms[i].Term); known != nil {
+			terms[i].Gaps = known.entry().Gaps
+		}
+	}
+}
+
 // Sync saves all changes, and waits for the disk.
 func (s Synchronous) Sync() error {
 	s.queueLastSeen()

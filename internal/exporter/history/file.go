@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/lockkey"
@@ -33,6 +34,7 @@ type line struct {
 	End              time.Time `json:"end,omitzero"`
 	SystemIdentifier int64     `json:"system_identifier,string,omitempty"` // a string, because jq rounds large numbers
 	ServerStart      time.Time `json:"server_start,omitzero"`
+	Gaps             []Gap     `json:"gaps,omitzero"`
 }
 
 // maxLine is the maximum length of a line in bytes. PostgreSQL's names have at most 63.
@@ -45,7 +47,7 @@ func newLine(e *Entry) line {
 		ApplicationName: h.ApplicationName, Usename: h.Usename, ClientAddr: h.ClientAddr,
 		BackendStart: h.BackendStart.UTC(), Foreign: h.Foreign,
 		StartedAfter: e.StartedAfter.UTC(), Start: e.Start.UTC(), LastSeen: e.LastSeen.UTC(), End: e.End.UTC(),
-		SystemIdentifier: e.Server.SystemIdentifier, ServerStart: e.Server.Started.UTC(),
+		SystemIdentifier: e.Server.SystemIdentifier, ServerStart: e.Server.Started.UTC(), Gaps: e.Gaps,
 	}
 }
 
@@ -69,7 +71,10 @@ func (l *line) entry() (_ *Entry, err error) {
 	if err == nil && l.Start.IsZero() {
 		err = errors.New("no start")
 	}
-	return &Entry{Target: l.Target, Term: lockwatch.Term{
+	if slices.ContainsFunc(l.Gaps, Gap.isInvalid) {
+		err = errors.New("invalid gap")
+	}
+	return &Entry{Target: l.Target, Gaps: l.Gaps, Term: lockwatch.Term{
 		Datname: l.Datname, Lock: l.Lock, Key: key,
 		StartedAfter: l.StartedAfter, Start: l.Start, LastSeen: l.LastSeen, End: l.End,
 		Server: lockwatch.Server{SystemIdentifier: l.SystemIdentifier, Started: l.ServerStart},

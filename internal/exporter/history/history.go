@@ -1,10 +1,10 @@
-// Package history stores who held which lock, and when. It keeps these terms in memory and, if you set a path, in a
-// file.
+// Package history stores who held which lock, and when nobody led. It keeps these terms in memory and, if you set a
+// path, in a file.
 //
 // Each line of the file is a JSON object with the state of one term at one moment. The last line of a term is the valid
-// one. New and ended terms are appended at once. Open terms are appended every minute, with the time when they were
-// last seen. To remove outdated lines, the exporter replaces the file when it starts, once a day, and when most lines
-// are outdated.
+// one. A term is appended at once when it starts or ends, and when a gap in it does. The last term of each lock is
+// appended every minute, because it or its gap grows. To remove outdated lines, the exporter replaces the file when it
+// starts, once a day, and when most lines are outdated.
 //
 // Only one exporter at a time can write to a file. It locks another file next to it, whose name ends in .lock. You can
 // read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
@@ -61,7 +61,7 @@ type Store struct {
 	mu       sync.RWMutex // guards the fields below; never held during disk access
 	terms    index
 	unsaved  []*record            // changes that are not in the file yet
-	lastSeen map[string][]*record // open terms of each target, saved every minute
+	lastSeen map[string][]*record // terms of each target that polls still change, saved every minute
 	err      error                // why changes are not in the file
 
 	disk        sync.Mutex    // guards the file and the fields below
@@ -72,10 +72,13 @@ type Store struct {
 	replacedAt  time.Time // when the file was last replaced
 }
 
-// Entry is a term with its target.
+// Entry is a term with its target and its gaps.
 type Entry struct {
 	Target string
 	lockwatch.Term
+	// Gaps are the periods in which the holder did not lead, and those up to the next term, oldest first. The first term
+	// of a lock also has the gap before it. Nil if an earlier release wrote the term.
+	Gaps []Gap
 }
 
 // ID identifies a term among the terms of all targets. You can compare IDs with ==.
@@ -128,31 +131,6 @@ func (s *Store) Err() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.err
-}
-
-// Record adds the terms of a new snapshot.
-func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, term := range snapshot.Changes {
-		r := s.put(newRecord(&Entry{target, term}))
-		if len(s.unsaved) < 2*s.limit()+maxOutdated { // write replaces a file that lacks more changes
-			s.unsaved = append(s.unsaved, r)
-		}
-	}
-	s.lastSeen[target] = nil
-	for _, state := range snapshot.Locks {
-		if state.Term != nil {
-			s.lastSeen[target] = append(s.lastSeen[target], s.put(newRecord(&Entry{target, *state.Term})))
-		}
-	}
-	if len(snapshot.Changes) > 0 {
-		s.evict()
-		select {
-		case s.changed <- struct{}{}:
-		default: // run has not handled the previous change yet
-		}
-	}
 }
 
 // OpenTerms returns the terms of the target that have no End.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -150,7 +151,7 @@ func TestEachPageHasTheTermsThatOverlapThePeriod(t *testing.T) {
 		want := slices.DeleteFunc(slices.Clone(terms), func(t lockwatch.Term) bool {
 			return !t.Start.Before(q.To) || !t.End.After(q.From)
 		})
-		if got := all(t, s, q); !slices.Equal(got, eu(want...)) {
+		if got := all(t, s, q); !reflect.DeepEqual(got, eu(want...)) {
 			t.Errorf("%+v: got %d terms, which are not the %d of the period in their order", q, len(got), len(want))
 		}
 	}

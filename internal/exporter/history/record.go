@@ -13,7 +13,7 @@ import (
 type record struct {
 	recordID
 	common                                    unique.Handle[common]
-	applicationName, clientAddr               string
+	details                                   details
 	backendStart, startedAfter, lastSeen, end instant
 }
 
@@ -53,7 +53,7 @@ func newRecord(e *Entry) *record {
 			key: e.Key, serverStart: newInstant(e.Server.Started), systemIdentifier: e.Server.SystemIdentifier,
 			usename: h.Usename, foreign: h.Foreign, visible: h.Visible,
 		}),
-		applicationName: h.ApplicationName, clientAddr: h.ClientAddr, backendStart: newInstant(h.BackendStart),
+		details: newDetails(e), backendStart: newInstant(h.BackendStart),
 		startedAfter: newInstant(e.StartedAfter), lastSeen: newInstant(e.LastSeen), end: newInstant(e.End),
 	}
 }
@@ -61,15 +61,16 @@ func newRecord(e *Entry) *record {
 // entry returns the term, with its times in UTC.
 func (r *record) entry() Entry {
 	lock, c := r.lock.Value(), r.common.Value()
-	return Entry{Target: lock.target, Term: lockwatch.Term{
+	e := Entry{Target: lock.target, Term: lockwatch.Term{
 		Datname: lock.datname, Lock: lock.name, Key: c.key,
 		StartedAfter: r.startedAfter.time(), Start: r.start.time(), LastSeen: r.lastSeen.time(), End: r.end.time(),
 		Server: lockwatch.Server{SystemIdentifier: c.systemIdentifier, Started: c.serverStart.time()},
 		Holder: lockwatch.Holder{
-			PID: r.pid, ApplicationName: r.applicationName, Usename: c.usename, ClientAddr: r.clientAddr,
-			BackendStart: r.backendStart.time(), Foreign: c.foreign, Visible: c.visible,
+			PID: r.pid, Usename: c.usename, BackendStart: r.backendStart.time(), Foreign: c.foreign, Visible: c.visible,
 		},
 	}}
+	new(r.details).fill(&e)
+	return e
 }
 
 // byID orders terms by start. It returns 0 only for the same term.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -27,10 +28,13 @@ type Lock struct {
 	Lock    string            `json:"lock"`
 	Key     string            `json:"key"`
 	State   State             `json:"verdict"`
+	Leads   *bool             `json:"leads,omitempty"`   // the lock has a holder that leads
 	Doubt   Doubt             `json:"doubt,omitempty"`   // why the holder may not lead
 	Holders *int              `json:"holders,omitempty"` // sessions that hold the lock, in any mode
 	Waiters *int              `json:"waiters,omitempty"`
 	Holder  *Holder           `json:"holder,omitempty"`
+	// LeaderlessSince is since when each poll has seen that nobody leads, by the exporter's clock.
+	LeaderlessSince *time.Time `json:"leaderless_since,omitempty"`
 	// Unverified names what is missing to verify a holder that counts as a leader. Empty unless State is Held.
 	Unverified lockwatch.Missing `json:"unverified,omitempty"`
 	// HeldElsewhere has other databases of the server in which the same key is held. Empty unless State is Unheld.
@@ -172,7 +176,10 @@ func (t Target) knownLock(s lockwatch.Snapshot, lock lockwatch.Lock, state lockw
 	result := Lock{
 		Target: t.Name, Labels: t.Labels, Datname: state.Datname, Lock: lock.Name, Key: lock.Key.String(),
 		Holders: &state.Holders, Waiters: &state.Waiters, HeldElsewhere: state.HeldElsewhere, At: optionalTime(s.At),
-		HeldAs: state.HeldAs.String(),
+		HeldAs: state.HeldAs.String(), Leads: new(state.Verdict.Leads()),
+	}
+	if !state.Verdict.Leads() { // the watcher measures no gaps in a database that may need no leader
+		result.LeaderlessSince = optionalTime(cmp.Or(state.OpenGap.Start, cmp.Or(state.SeenAt, s.At).Add(-state.Unheld)))
 	}
 	if holder := state.Holder(); holder != nil {
 		result.Holder = &Holder{

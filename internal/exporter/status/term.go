@@ -20,6 +20,9 @@ type Term struct {
 	Usename         *string    `json:"usename,omitempty"`
 	ClientAddr      *string    `json:"client_addr,omitempty"`
 	BackendStart    *time.Time `json:"backend_start,omitempty"`
+	Foreign         bool       `json:"foreign,omitempty"` // application_name matched no expected pattern
+	// [history.Entry.Gaps], as a pointer because terms must stay comparable
+	Gaps *[]history.Gap `json:"gaps,omitempty"`
 
 	StartedAfter *time.Time `json:"started_after,omitempty"` // last poll before the term
 	Start        time.Time  `json:"start"`                   // first poll that saw it
@@ -74,13 +77,17 @@ func (p TermSet) Convert(page history.Page) []Term {
 }
 
 func (p TermSet) newTerm(e history.Entry) Term {
-	return Term{
+	term := Term{
 		Target: e.Target, Datname: e.Datname, Lock: e.Lock,
 		PID: e.Holder.PID, Visible: e.Holder.Visible, ApplicationName: ifKnown(e.Holder, e.Holder.ApplicationName),
 		Usename: ifKnown(e.Holder, e.Holder.Usename), ClientAddr: ifKnown(e.Holder, e.Holder.ClientAddr),
-		BackendStart: optionalTime(e.Holder.BackendStart),
+		BackendStart: optionalTime(e.Holder.BackendStart), Foreign: e.Holder.Foreign,
 		StartedAfter: optionalTime(e.StartedAfter), Start: e.Start.UTC(), LastSeen: e.LastSeen.UTC(),
 		End:     optionalTime(e.End),
 		Ongoing: p[e.ID()] && e.End.IsZero(),
 	}
+	if e.Gaps != nil {
+		term.Gaps = new(e.Gaps)
+	}
+	return term
 }

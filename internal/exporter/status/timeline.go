@@ -12,10 +12,10 @@ import (
 // Inexact is how far apart the two limits of a time can be for it to count as known.
 const Inexact = 10 * time.Second
 
-// Timeline says when a lock had a leader. It joins terms, which have the server's clock, with the gaps that the watcher
-// measured by the exporter's clock.
+// Timeline says when a lock had a leader, by the server's clock. The Grafana plugin draws terms by the same rules.
 type Timeline struct {
-	Periods    []Period // oldest first, without holes or overlaps, up to now
+	Now        time.Time
+	Periods    []Period // oldest first, without holes or overlaps, up to Now
 	LastLeader string   // name of the newest holder that led; empty if unknown
 }
 
@@ -23,7 +23,7 @@ type Timeline struct {
 type Period struct {
 	From, To time.Time
 	Kind     Kind
-	Holder   string            // name of the leader, or of the holder that caused the gap; empty if unknown
+	Holder   string            // name of the holder; empty if there was none, or if it is unknown
 	Cause    lockwatch.Verdict // of a gap
 }
 
@@ -44,33 +44,107 @@ func NewTimeline(lock Lock, s lockwatch.Snapshot, terms []history.Entry, now tim
 	if lock.Datname == "" && len(terms) > 0 {
 		lock.Datname = terms[0].Datname
 	}
-	e := newEvidence(lock, s, terms, now)
-	var t Timeline
-	for i, term := range e.terms {
-		if i > 0 && e.isHandover(e.terms[i-1], term) {
-			t.paint(Period{From: e.terms[i-1].End, To: term.Start, Kind: Handover})
+	var state lockwatch.LockState
+	for _, candidate := range s.Locks {
+		if candidate.Lock == lock.Lock && candidate.Datname == lock.Datname {
+			state = candidate
 		}
-		period := Period{From: term.Start, To: e.end(term), Holder: holderName(term)}
-		switch verdict := e.verdict(term); {
-		case verdict == "":
+	}
+	var skew time.Duration // by which the server's clock is ahead
+	if !state.Streak.End.IsZero() {
+		skew = state.Streak.End.Sub(state.SeenAt)
+	}
+	t := Timeline{Now: now.Add(skew)}
+	slack := 3 * min(s.Interval, Inexact) // how far apart two polls can be for the time between them to count as seen
+	var last history.Entry
+	for _, e := range slices.Backward(terms) {
+		if e.Datname != lock.Datname {
+			continue
+		}
+		if e.Start.Sub(last.End) <= Inexact && e.Start.Sub(e.StartedAfter) <= slack {
+			t.paint(Period{From: last.Until(), To: e.Start, Kind: Handover})
+		}
+		t.paintTerm(&e, &state, slack)
+		last = e
+	}
+	if state.Known {
+		t.paintPresent(&last, &state, deref(lock.LeaderlessSince).Add(skew))
+	}
+	t.fill(slack)
+	for _, p := range t.Periods {
+		switch {
+		case p.Kind == Led:
+			t.LastLeader = p.Holder
+		case p.Kind == Unseen && p.Holder != "": // it may have led
 			t.LastLeader = ""
-		case verdict.Leads():
-			period.Kind, t.LastLeader = Led, period.Holder
-			t.paint(period)
-		case e.gapAround(term) == nil:
-			period.Kind, period.Cause = Gap, verdict
-			t.paint(period)
 		}
 	}
-	for _, gap := range e.gaps {
-		t.paint(Period{From: gap.Start, To: gap.End(), Kind: Gap, Cause: gap.Cause, Holder: e.holderIn(gap)})
-	}
-	t.fill(now, e.slack())
 	return t
+}
+
+// paintTerm adds a term and its gaps.
+func (t *Timeline) paintTerm(e *history.Entry, state *lockwatch.LockState, slack time.Duration) {
+	holder, end := holderName(&e.Holder), e.LastSeen
+	if !e.End.IsZero() && (e.Gaps != nil || e.End.Sub(e.LastSeen) <= slack) {
+		end = e.End
+	}
+	if len(e.Gaps) == 0 && state.Verdict != lockwatch.VerdictSilent {
+		end = later(end, e.Start.Add(1)) // a holder that only one poll saw is still the last leader
+	}
+	if e.Gaps == nil {
+		t.paint(newPeriod(e.Start, end, history.Presume(&e.Term, state), holder))
+		return
+	}
+	t.paint(newPeriod(e.Start, end, "", holder))
+	for _, gap := range e.Gaps {
+		if gap.Cause == history.Unknown {
+			t.paint(newPeriod(gap.Start, gap.End, gap.Cause, ""))
+		} else {
+			t.paint(newPeriod(gap.Start, gap.End, gap.Cause, holder))
+		}
+	}
+}
+
+// paintPresent continues the known state of the lock up to now. last is its newest term, or zero.
+func (t *Timeline) paintPresent(last *history.Entry, state *lockwatch.LockState, leaderlessSince time.Time) {
+	from, holder := last.Until(), ""
+	if state.Term != nil {
+		from, holder = later(from, state.Term.Start), holderName(&state.Term.Holder)
+	}
+	if last.Gaps == nil && !state.Verdict.Leads() {
+		from = leaderlessSince
+	}
+	t.paint(newPeriod(from, t.Now, history.CauseOf(state), holder))
+}
+
+func newPeriod(from, to time.Time, cause history.Cause, holder string) Period {
+	switch cause {
+	case "":
+		return Period{From: from, To: to, Kind: Led, Holder: holder}
+	case history.Handover:
+		return Period{From: from, To: to, Kind: Handover}
+	case history.Unknown, history.Unverified:
+		return Period{From: from, To: to, Kind: Unseen, Holder: holder}
+	case history.Cause(lockwatch.VerdictFree):
+		holder = ""
+	}
+	return Period{From: from, To: to, Kind: Gap, Holder: holder, Cause: lockwatch.Verdict(cause)}
+}
+
+func holderName(h *lockwatch.Holder) string { return shortName(&h.ApplicationName, h.PID) }
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }
 
 // paint adds a period, which replaces what the timeline has for that time.
 func (t *Timeline) paint(p Period) {
+	if p.To.After(t.Now) {
+		p.To = t.Now
+	}
 	if !p.From.Before(p.To) {
 		return
 	}
@@ -90,42 +164,45 @@ func (t *Timeline) paint(p Period) {
 	t.Periods = slices.Replace(t.Periods, first, end, parts...)
 }
 
-// fill closes the holes, and joins the parts of a gap. A hole of at most slack is the time between two polls.
-func (t *Timeline) fill(now time.Time, slack time.Duration) {
+// fill closes the holes, and joins equal neighbours. A hole of at most slack is the time between two polls.
+func (t *Timeline) fill(slack time.Duration) {
 	var filled []Period
-	for _, p := range t.Periods {
-		if len(filled) > 0 {
-			last := &filled[len(filled)-1]
-			switch hole := p.From.Sub(last.To); {
-			case hole > slack:
-				filled = append(filled, Period{From: last.To, To: p.From, Kind: Unseen})
-			case hole > 0:
-				filled = append(filled, Period{From: last.To, To: p.From, Kind: Handover})
-			case p.Kind == Gap && last.Cause == p.Cause:
-				last.To = p.To
-				continue
-			}
+	add := func(p Period) {
+		n := len(filled) - 1
+		if n >= 0 && filled[n].Kind == p.Kind && filled[n].Holder == p.Holder && filled[n].Cause == p.Cause {
+			filled[n].To = p.To
+		} else if p.From.Before(p.To) {
+			filled = append(filled, p)
 		}
-		filled = append(filled, p)
 	}
-	if n := len(filled); n > 0 && filled[n-1].To.Before(now) {
-		filled = append(filled, Period{From: filled[n-1].To, To: now, Kind: Unseen})
+	for i, p := range t.Periods {
+		if i > 0 {
+			hole := Period{From: t.Periods[i-1].To, To: p.From, Kind: Handover}
+			if hole.To.Sub(hole.From) > slack {
+				hole.Kind = Unseen
+			}
+			add(hole)
+		}
+		add(p)
+	}
+	if n := len(filled); n > 0 {
+		add(Period{From: filled[n-1].To, To: t.Now, Kind: Unseen})
 	}
 	t.Periods = filled
 }
 
 // Leaderless returns for how long nobody has led, and whether polls saw a leader just before that time.
-func (t Timeline) Leaderless(now time.Time) (length time.Duration, isExact bool) {
-	since, isUnbroken := now, true
+func (t Timeline) Leaderless() (length time.Duration, isExact bool) {
+	since, isUnbroken := t.Now, true
 	for _, p := range slices.Backward(t.Periods) {
 		switch {
 		case p.Kind == Led:
-			return now.Sub(since), since.Sub(p.To) <= Inexact
+			return t.Now.Sub(since), since.Sub(p.To) <= Inexact
 		case p.Kind == Unseen:
 			isUnbroken = false
 		case p.Kind == Gap && isUnbroken:
 			since = p.From
 		}
 	}
-	return now.Sub(since), false
+	return t.Now.Sub(since), false
 }

@@ -37,9 +37,9 @@ func newAnswer(lock status.Lock, s lockwatch.Snapshot, terms []Term, past status
 			a.When = ", for " + age(now, s.LastSuccess)
 		}
 	case lock.State == status.Held && (lock.Doubt == "" || lock.Doubt == status.Unexpected):
-		return leaderAnswer(lock, terms, past, now)
+		return leaderAnswer(lock, terms, past)
 	default:
-		length, isExact := past.Leaderless(now)
+		length, isExact := past.Leaderless()
 		a = answer{Tone: toneBad, Who: "Nobody leads", When: ", for " + atLeast(isExact) + status.Duration(length.Seconds())}
 	}
 	if past.LastLeader != "" {
@@ -49,7 +49,7 @@ func newAnswer(lock status.Lock, s lockwatch.Snapshot, terms []Term, past status
 }
 
 // leaderAnswer returns the answer for a lock whose holder leads.
-func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline, now time.Time) answer {
+func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline) answer {
 	a := answer{Tone: toneGood, Who: lock.Holder.Name() + " leads"}
 	if lock.Doubt == status.Unexpected {
 		a.Tone = toneUnsure
@@ -67,7 +67,7 @@ func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline, now time
 			start, isExact = p.To, true
 		}
 	}
-	a.When = ", for " + atLeast(isExact) + age(now, start)
+	a.When = ", for " + atLeast(isExact) + age(past.Now, start)
 	return a
 }
 

@@ -113,6 +113,10 @@ func TestHoldersAreDoubted(t *testing.T) {
 			if string(lock.Doubt) != tc.doubt || lock.Why() != tc.why {
 				t.Errorf("doubt %q: %s", lock.Doubt, lock.Why())
 			}
+			leads := r.objects(t, "/api/v1/locks", "locks")[0]["leads"]
+			if leads != (tc.answer != bad) || lock.State != "held" {
+				t.Errorf("leads is %v, and the verdict %s", leads, lock.State)
+			}
 			if got := r.answers(t)[0]; got != tc.answer {
 				t.Errorf("the page says %q, want %q", got, tc.answer)
 			}

@@ -71,8 +71,8 @@ paths:
     get:
       summary: List the scheduled jobs, problems first
       description: |
-        The exporter reads the jobs of a target when a client asks, at most every 10 seconds. A request waits up to 2
-        seconds for that. A database without the table of jobs adds nothing to either list.
+        The exporter reads the jobs of a target once a minute, and at most every 10 seconds if a client asks. A request
+        waits briefly for that. A database without the table of jobs adds nothing to either list.
       parameters:
         - $ref: "#/components/parameters/target"
         - $ref: "#/components/parameters/datname"
@@ -172,6 +172,11 @@ components:
           description: |
             held: one session holds the lock exclusively. unheld: no session does. multiple: several sessions share it.
             unknown: error has the reason.
+        leads: {type: boolean, description: Whether the lock has a holder that leads. Omitted if the verdict is unknown.}
+        leaderless_since:
+          type: string
+          format: date-time
+          description: Since when each poll has seen that nobody leads, by the exporter's clock.
         doubt:
           type: string
           enum: [prepared, unexpected, no_replica, silent, waiting]
@@ -227,6 +232,7 @@ components:
       properties:
         target: {type: string}
         datname: {type: string}
+        schema: {type: string, description: The schema of the job's table.}
         lock: {type: string, description: The name of the job's lock. Empty if no lock of the target has the key.}
         key: {type: string, description: The key of the lock of the job's election.}
         name: {type: string}
@@ -237,8 +243,9 @@ components:
           enum: [failing, interrupted, overdue, paused, running, ok]
           description: |
             failing: an attempt at the current due time has failed. interrupted: the last attempt has no end, and its
-            replica no longer leads. overdue: it is more than 15 minutes past due, and not running.
-        running: {type: boolean, description: An attempt is under way. A failing or paused job can be running too.}
+            replica no longer leads. overdue: it should have started more than 15 minutes ago, or its run has lasted
+            15 minutes beyond its next due time.
+        running: {type: boolean, description: "An attempt is under way, also of a failing, overdue or paused job."}
         failures: {type: integer, description: The number of failures since the last success.}
         next_due: {type: string, format: date-time}
         last_success: {type: string, format: date-time, description: When the last successful run began.}
@@ -248,13 +255,14 @@ components:
         last_attempt_seconds: {type: number, description: How long it took. Omitted if it has no end.}
         replica: {type: string, description: The replica that made the last attempt.}
     JobsProblem:
-      description: Why the jobs of a target are unknown.
+      description: Why jobs of a target are missing, or why their state is uncertain.
       type: object
       additionalProperties: false
       required: [target, datname, error]
       properties:
         target: {type: string}
         datname: {type: string, description: The database. Empty if it is unknown.}
+        schema: {type: string, description: The schema. Empty if the problem concerns the whole database.}
         error: {type: string, description: A text for people.}
         grant: {type: string, description: The SQL that gives the exporter's role the right that it lacks.}
     Target:
@@ -291,6 +299,7 @@ components:
         usename: {type: string}
         client_addr: {type: string}
         backend_start: {type: string, format: date-time}
+        foreign: {type: boolean, description: application_name matched none of expected_application_names.}
         started_after: {type: string, format: date-time, description: The last poll before the term.}
         start: {type: string, format: date-time, description: The first poll that saw the term.}
         last_seen: {type: string, format: date-time, description: The last poll that saw the term.}
@@ -303,3 +312,25 @@ components:
           description: |
             Whether this is the current term of a watched lock. If it is false and end is missing, the lock is no longer
             watched, and the end of the term is unknown.
+        gaps:
+          description: |
+            Up to ten periods in which the holder is not known to have led, and up to ten between this term and the
+            next, oldest first. The first term of a lock also has the gap before it. In the rest of the term, the holder
+            led. Omitted if an earlier release recorded the term.
+          type: array
+          items: {$ref: "#/components/schemas/Gap"}
+    Gap:
+      description: A period in which nobody is known to have led. Times come from the server's clock.
+      type: object
+      additionalProperties: false
+      required: [start, end, cause]
+      properties:
+        start: {type: string, format: date-time}
+        end: {type: string, format: date-time, description: It moves while the gap lasts.}
+        cause:
+          type: string
+          enum: [free, prepared, no_replica, silent, waiting, handover, unverified, unknown]
+          description: |
+            free: no session held the lock exclusively. prepared, no_replica, silent, waiting: see doubt of a Lock.
+            handover: the next leader came within 1.1 check intervals. unverified: the holder may have led. unknown: no
+            poll saw the lock, or the term had more than ten gaps and some were joined.

@@ -28,12 +28,17 @@ type timeline struct {
 // newTimeline selects the periods after from. The timeline starts later if nothing is known about its beginning. It has
 // no periods if nothing is known at all.
 func newTimeline(periods []status.Period, from, now time.Time) timeline {
+	if len(periods) == 0 {
+		return timeline{}
+	}
+	end := periods[len(periods)-1].To // now, by the server's clock
+	from = end.Add(from.Sub(now))
 	for i, p := range periods {
 		if p.To.After(from) && p.Kind != status.Unseen {
 			if p.From.After(from) {
 				from = p.From
 			}
-			return timeline{From: from, To: now, Periods: periods[i:]}
+			return timeline{From: from, To: end, Periods: periods[i:]}
 		}
 	}
 	return timeline{}
@@ -58,7 +63,11 @@ func (t timeline) Bars() []bar {
 		case status.Led:
 			bars = append(bars, t.newBar(p, "term", p.Holder+", "+when))
 		case status.Unseen:
-			bars = append(bars, t.newBar(p, "unknown", "Unknown, "+when))
+			title := "Unknown"
+			if p.Holder != "" {
+				title += " whether " + p.Holder + " led"
+			}
+			bars = append(bars, t.newBar(p, "unknown", title+", "+when))
 		case status.Gap:
 			gaps = append(gaps, t.newBar(p, "gap", t.describe(p)))
 		case status.Handover: // the background shows it

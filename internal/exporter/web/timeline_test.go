@@ -31,33 +31,67 @@ func termOf(name string, from, to int) lockwatch.Term {
 	return term
 }
 
-// gapOf returns a gap between two times, in seconds before now. If to is 0, it is open.
-func gapOf(cause lockwatch.Verdict, from, to int) lockwatch.Gap {
-	return lockwatch.Gap{Start: ago(from), Length: ago(to).Sub(ago(from)), Cause: cause}
-}
-
-// past returns a snapshot after these terms and gaps. Without a verdict, the target is down.
-func past(verdict lockwatch.Verdict, events ...any) lockwatch.Snapshot {
+// past returns a snapshot after these terms, which have no gaps, as those of an earlier release. Without a verdict, the
+// target is down. If nobody leads, the watcher has seen that for so many seconds.
+func past(verdict lockwatch.Verdict, seconds int, terms ...lockwatch.Term) lockwatch.Snapshot {
 	s := free()
 	state := &s.Locks[0]
-	if state.Verdict = verdict; verdict == "" {
+	if state.Verdict, state.OpenGap.Start = verdict, ago(seconds); verdict == "" {
 		s.Err, state.Known = errors.New("refused"), false
 	}
-	for _, event := range events {
-		switch event := event.(type) {
-		case lockwatch.Term:
-			if s.Changes = append(s.Changes, event); event.End.IsZero() {
-				state.Term, state.Holders = &event, 1
-			}
-		case lockwatch.Gap:
-			if event.End().Before(time.Now()) {
-				state.RecentGaps = append(state.RecentGaps, event)
-			} else {
-				state.OpenGap = event
-			}
+	for _, term := range terms {
+		if s.Changes = append(s.Changes, term); term.End.IsZero() {
+			state.Term, state.Holders = &term, 1
 		}
 	}
 	return s
+}
+
+// streak is what polls see from so many seconds before now. Without a verdict, there are no polls.
+type streak struct {
+	from    int
+	holder  string
+	verdict lockwatch.Verdict // or "unverified"
+}
+
+// watch records the first and the last poll of each streak. The server's clock is ahead by skew.
+func (r *rig) watch(t *testing.T, skew time.Duration, streaks ...streak) {
+	t.Helper()
+	var term *lockwatch.Term
+	now := time.Now().Add(skew)
+	at := func(seconds int) time.Time { return now.Add(-time.Duration(seconds) * time.Second) }
+	for i, st := range streaks {
+		last := 0
+		if i+1 < len(streaks) {
+			last = streaks[i+1].from + 1
+		}
+		for _, second := range []int{st.from, last} {
+			if st.verdict == "" {
+				break
+			}
+			s := free()
+			if term != nil && term.Holder.ApplicationName != st.holder {
+				term.End = at(second)
+				s.Changes, term = append(s.Changes, *term), nil
+			}
+			if term == nil && st.holder != "" {
+				term = new(termOf(st.holder, 0, 0))
+				term.StartedAfter, term.Start, term.LastSeen = at(second+1), at(second), at(second)
+				s.Changes = append(s.Changes, *term)
+			}
+			state := &s.Locks[0]
+			state.Verdict, state.Streak = st.verdict, lockwatch.Streak{Start: at(st.from), End: at(second)}
+			state.SeenAt, state.MaxHandover = at(second).Add(-skew), 5500*time.Millisecond
+			if st.verdict == "unverified" {
+				state.Verdict, state.Unverified = lockwatch.VerdictLeads, lockwatch.MissingRole
+			}
+			if term != nil {
+				term.LastSeen = at(second)
+				state.Term, state.Holders = new(*term), 1
+			}
+			r.poll(t, "one", s)
+		}
+	}
 }
 
 // bars returns the class, the position and the width of each bar, in the order in which the page draws them.
@@ -70,89 +104,137 @@ func (r *rig) bars(path string) string {
 	return strings.Join(bars, ", ")
 }
 
+// requirePage checks the answer, the bars, and a text of the page.
+func (r *rig) requirePage(t *testing.T, name, answer, bars, text string) {
+	t.Helper()
+	if got := r.answers(t)[0]; got != answer {
+		t.Errorf("%s: the page says %q, want %q", name, got, answer)
+	}
+	if got := r.bars("/"); got != bars {
+		t.Errorf("%s: the bars are %q, want %q", name, got, bars)
+	}
+	if got := pageText(r.get("/")); !strings.Contains(got, text) {
+		t.Errorf("%s: the page lacks %q:\n%s", name, text, got)
+	}
+}
+
+const nobodyLeads, bLeads = "bad: Nobody leads, for 40 seconds; last: a", "good: b leads, for 20 seconds"
+
 func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
+	a, b, gap := streak{100, "a", "leads"}, streak{20, "b", "leads"}, streak{40, "", "free"}
+	for name, tc := range map[string]struct {
+		streaks            []streak
+		answer, bars, text string
+	}{
+		"free": {[]streak{a, gap}, nobodyLeads, "term 0+600, gap 600+400", "40.0 seconds so far, from"},
+		"psql after a free lock": {
+			[]streak{a, gap, {37, "psql", "no_replica"}},
+			nobodyLeads, "term 0+600, gap 600+30, gap 630+370", "psql held the lock, but is not a replica",
+		},
+		"a stranger has left": {
+			[]streak{a, {40, "stranger", "no_replica"}, {10, "", "free"}},
+			nobodyLeads, "term 0+600, gap 600+300, gap 900+100", "stranger held the lock, but is not a replica",
+		},
+		"prepared": {
+			[]streak{a, {40, "prepared", "prepared"}},
+			nobodyLeads, "term 0+600, gap 600+400", "a prepared transaction held the lock",
+		},
+		"waiting": {
+			[]streak{a, {40, "b", "waiting"}}, nobodyLeads, "term 0+600, gap 600+400", "b waited for transactions",
+		},
+		"free after silent": {
+			[]streak{a, {40, "a", "silent"}, {10, "", "free"}},
+			nobodyLeads, "term 0+600, gap 600+300, gap 900+100", "a held the lock, but was silent",
+		},
+		"silent for a while": {
+			[]streak{{100, "b", "leads"}, {40, "b", "silent"}, {19, "b", "leads"}},
+			bLeads, "term 0+600, term 800+200, gap 600+200", "Gap of at least 20.0 seconds, from",
+		},
+		"free after unknown time": {
+			[]streak{a, {39, "", ""}, {10, "", "free"}},
+			"bad: Nobody leads, for at least 10 seconds; last: a", "term 0+600, unknown 600+300, gap 900+100", "",
+		},
+		"no polls in a gap": {
+			[]streak{a, gap, {29, "", ""}, {10, "", "free"}},
+			"bad: Nobody leads, for at least 10 seconds; last: a",
+			"term 0+600, unknown 700+200, gap 600+100, gap 900+100", "",
+		},
+		"a missed poll in a gap": {
+			[]streak{a, gap, {29, "", ""}, {28, "", "free"}}, nobodyLeads, "term 0+600, gap 600+400", "",
+		},
+		"no polls in a term": {
+			[]streak{a, {39, "", ""}, {20, "a", "leads"}},
+			"good: a leads, for 1 minute", "term 0+600, unknown 600+200, term 800+200", "",
+		},
+		"an unverified holder has left": {
+			[]streak{a, {40, "c", "unverified"}, b}, bLeads, "term 0+600, unknown 600+200, term 800+200", "whether c led",
+		},
+		"handover": {[]streak{a, {25, "", "free"}, b}, bLeads, "term 0+750, term 800+200", ""},
+		"handover with a short wait": {
+			[]streak{a, {25, "", "free"}, {22, "b", "waiting"}, {19, "b", "leads"}},
+			"good: b leads, for 22 seconds", "term 0+750, term 800+200", "",
+		},
+		"a short gap in a long day": {
+			[]streak{{100_000, "a", "leads"}, {27, "", "free"}, b},
+			bLeads, "term 0+999, term 999+1, gap 993+7", "Gap of at least 6.0 seconds, from",
+		},
+	} {
+		for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, "one")
+				r.watch(t, skew, tc.streaks...)
+				r.requirePage(t, fmt.Sprint(name, ", skew ", skew), tc.answer, tc.bars, tc.text)
+			})
+		}
+	}
+}
+
+func TestPageJudgesTermsOfEarlierReleasesByName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const nobody, leads = "bad: Nobody leads, for 40 seconds; last: a", "good: b leads, for 20 seconds"
 		a, b := termOf("a", 100, 40), termOf("b", 20, 0)
 		for name, tc := range map[string]struct {
 			snapshot           lockwatch.Snapshot
 			answer, bars, text string
 		}{
 			"free": {
-				past("free", a, gapOf("free", 40, 0)), nobody, "term 0+600, gap 600+400",
+				past("free", 40, a), nobodyLeads, "term 0+600, gap 600+400",
 				"Gap of at least 40.0 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
 			},
-			"psql holds the lock": {
-				past("no_replica", a, termOf("psql", 30, 0), gapOf("no_replica", 40, 0)),
-				nobody, "term 0+600, gap 600+400", "psql held the lock, but is not a replica",
-			},
-			"a stranger has left": {
-				past("free", a, termOf("stranger", 30, 10), gapOf("no_replica", 40, 0)),
-				nobody, "term 0+600, gap 600+400", "stranger held the lock, but is not a replica",
-			},
 			"psql outlasts a restart of the exporter": {
-				past("no_replica", a, termOf("psql", 40, 0), gapOf("no_replica", 5, 0)),
-				nobody, "term 0+600, gap 600+400", "Gap of at least 40.0 seconds so far",
-			},
-			"prepared": {
-				past("prepared", a, termOf("prepared", 30, 0), gapOf("prepared", 40, 0)),
-				nobody, "term 0+600, gap 600+400", "a prepared transaction held the lock",
-			},
-			"waiting": {
-				past("waiting", a, b, gapOf("waiting", 40, 0)), nobody, "term 0+600, gap 600+400", "b waited for transactions",
+				past("no_replica", 5, a, termOf("psql", 40, 0)),
+				nobodyLeads, "term 0+600, gap 600+400", "Gap of at least 40.0 seconds so far",
 			},
 			"silent": {
-				past("silent", termOf("a", 100, 0), gapOf("silent", 40, 0)),
-				nobody, "term 0+600, gap 600+400", "a held the lock, but was silent",
+				past("silent", 40, termOf("a", 100, 0)), nobodyLeads, "term 0+600, gap 600+400", "but was silent",
 			},
-			"free after silent": {
-				past("free", termOf("a", 100, 10), gapOf("silent", 40, 0)), nobody, "term 0+600, gap 600+400", "was silent",
-			},
-			"silent for a while": {
-				past("leads", termOf("b", 100, 0), gapOf("silent", 40, 20)),
-				leads, "term 0+600, term 800+200, gap 600+200", "Gap of at least 20.0 seconds, from",
-			},
-			"free after unknown time": {
-				past("free", a, gapOf("free", 10, 0)), "bad: Nobody leads, for at least 10 seconds; last: a",
-				"term 0+600, unknown 600+300, gap 900+100", "Gap of at least 10.0 seconds so far",
-			},
-			"free after a missed poll": {
-				past("free", termOf("a", 100, 42), gapOf("free", 40, 0)), nobody, "term 0+580, gap 600+400",
-				"Gap of at least 40.0 seconds",
-			},
-			"only the history knows psql": {
-				past("", a, termOf("psql", 40, 20)), "unsure: Unknown who leads; last: a",
+			"psql has left": {
+				past("", 0, a, termOf("psql", 40, 20)), "unsure: Unknown who leads; last: a",
 				"term 0+600, unknown 800+200, gap 600+200", "psql held the lock",
 			},
-			"only the history knows pgAdmin": {
-				past("", a, termOf("pgAdmin 4 - CONN:7", 40, 20)), "unsure: Unknown who leads; last: a",
+			"pgAdmin has left": {
+				past("", 0, a, termOf("pgAdmin 4 - CONN:7", 40, 20)), "unsure: Unknown who leads; last: a",
 				"term 0+600, unknown 800+200, gap 600+200", "pgAdmin 4 - CONN:7 held the lock",
 			},
-			"only the history knows a stranger": {
-				past("leads", a, termOf("stranger", 40, 20), b), leads, "term 0+600, unknown 600+200, term 800+200", "",
+			"a stranger has left": {
+				past("leads", 0, a, termOf("stranger", 40, 20), b), bLeads, "term 0+600, unknown 600+200, term 800+200", "",
 			},
+			"a long break": {past("leads", 0, a, b), bLeads, "term 0+600, unknown 600+200, term 800+200", ""},
 			"handover": {
-				past("leads", termOf("a", 100, 25), b), leads, "term 0+750, term 800+200",
+				past("leads", 0, termOf("a", 100, 25), b), bLeads, "term 0+750, term 800+200",
 				"1999-12-31 23:58:20 UTC, 1 minute ago now Leader Gap: nobody led Handover Unknown",
 			},
-			"a short gap in a long day": {
-				past("leads", termOf("a", 100_000, 27), gapOf("free", 27, 21), b),
-				leads, "term 0+999, term 999+1, gap 993+7", "Gap of at least 6.0 seconds, from",
-			},
-			"nothing is known": {past(""), "unsure: Unknown who leads", "", "Show the last 1 hour 24 hours 7 days"},
+			"nothing is known": {past("", 0), "unsure: Unknown who leads", "", "Show the last 1 hour 24 hours 7 days"},
 		} {
 			r := newRig(t, "one")
 			r.poll(t, "one", tc.snapshot)
-			if got := r.answers(t)[0]; got != tc.answer {
-				t.Errorf("%s: the page says %q, want %q", name, got, tc.answer)
-			}
-			if got := r.bars("/"); got != tc.bars {
-				t.Errorf("%s: the bars are %q, want %q", name, got, tc.bars)
-			}
-			if got := pageText(r.get("/")); !strings.Contains(got, tc.text) {
-				t.Errorf("%s: the page lacks %q:\n%s", name, tc.text, got)
-			}
+			r.requirePage(t, name, tc.answer, tc.bars, tc.text)
 		}
+
+		r := newRig(t, "one")
+		r.poll(t, "one", past("", 0, a, termOf("psql", 40, 30)))
+		r.watch(t, 0, streak{20, "", "free"})
+		r.requirePage(t, "the last term gets gaps", "bad: Nobody leads, for at least 20 seconds; last: a",
+			"term 0+600, unknown 700+100, gap 600+100, gap 800+200", "psql held the lock")
 	})
 }
 
@@ -161,7 +243,7 @@ func TestTimelineDrawsTermsToScale(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const hour = 3600
 		r := newRig(t, "one")
-		r.poll(t, "one", past("", termOf("a", 48*hour, 18*hour), termOf("b", 12*hour, 6*hour)))
+		r.poll(t, "one", past("", 0, termOf("a", 48*hour, 18*hour), termOf("b", 12*hour, 6*hour)))
 		for path, want := range map[string]string{
 			"/":            "term 0+250, unknown 250+250, term 500+250, unknown 750+250",
 			"/?range=168h": "term 0+625, unknown 625+125, term 750+125, unknown 875+125",
@@ -179,11 +261,11 @@ func TestTimelineDrawsTermsToScale(t *testing.T) {
 
 func TestPageListsTheNewestGapsAndDrawsAll(t *testing.T) {
 	r := newRig(t, "one")
-	events := []any{termOf("a", 1000, 0)}
+	streaks := []streak{{1000, "a", "leads"}}
 	for i := 7; i > 0; i-- {
-		events = append(events, gapOf("silent", 100*i, 90*i))
+		streaks = append(streaks, streak{100 * i, "a", "silent"}, streak{90*i - 1, "a", "leads"})
 	}
-	r.poll(t, "one", past("leads", events...))
+	r.watch(t, 0, streaks...)
 	list := regexp.MustCompile(`"gaps">\n<li>Gap of at least 10\..*\n(<li>Gap.*\n){4}<li>And 2 more`)
 	if page := r.get("/").Body.String(); !list.MatchString(page) || strings.Count(r.bars("/"), "gap") != 7 {
 		t.Errorf("want 5 gaps in the list and 7 on the timeline:\n%s", page)

@@ -44,10 +44,10 @@ func TestLocksOmitUnknownValues(t *testing.T) {
 	polled.Err, polled.InRecovery, polled.ServerLocks = errors.New("refused"), true, 12
 	r.poll(t, "down", polled)
 	for i, want := range []map[string]any{
-		{"verdict": "unknown"}, {"verdict": "unheld", "holders": 0.0, "waiters": 0.0}, {"verdict": "unknown"},
+		{"verdict": "unknown"}, {"verdict": "unheld", "leads": false, "holders": 0.0, "waiters": 0.0}, {"verdict": "unknown"},
 	} {
 		if diff := cmp.Diff(want, fields(r.objects(t, "/api/v1/locks", "locks")[i], "verdict", "holders",
-			"waiters")); diff != "" {
+			"waiters", "leads")); diff != "" {
 			t.Errorf("lock %d (-want +got):\n%s", i, diff)
 		}
 	}

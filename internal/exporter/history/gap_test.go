@@ -1,0 +1,125 @@
+package history_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/lockwatch"
+)
+
+func second(n int) time.Time { return day().Add(time.Duration(n) * time.Second) }
+
+// see records the first and the last poll of a streak. term is nil if the lock is free.
+func see(s *history.Store, term *lockwatch.Term, verdict lockwatch.Verdict, from, to int, changes ...lockwatch.Term) {
+	for _, n := range []int{from, to} {
+		if term != nil {
+			term.LastSeen = second(n)
+		}
+		s.Record("eu", lockwatch.Snapshot{Interval: time.Second, Changes: changes, Locks: []lockwatch.LockState{{
+			Datname: "plexsphere", Lock: "background-leader", Known: true, Verdict: verdict, Term: term,
+			Streak: lockwatch.Streak{Start: second(from), End: second(n)},
+		}}})
+		changes = nil
+	}
+}
+
+func describe(gaps []history.Gap) string {
+	var texts []string
+	for _, g := range gaps {
+		texts = append(texts, fmt.Sprintf("%s %v-%v", g.Cause, g.Start.Sub(day()).Seconds(), g.End.Sub(day()).Seconds()))
+	}
+	return strings.Join(texts, ", ")
+}
+
+func TestGapsAreSavedWhileTheyLastAndContinueAfterARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path, term := filepath.Join(t.TempDir(), "history"), open(0, 1)
+		s, _ := openStore(t, path)
+		requireFile := func(when, want string) {
+			t.Helper()
+			synctest.Wait()
+			terms := inFile(t, path)
+			if len(terms) != 1 || terms[0].Gaps == nil || describe(terms[0].Gaps) != want {
+				t.Errorf("%s, the file has %+v, want the gaps %q", when, terms, want)
+			}
+		}
+		see(s, &term, "leads", 0, 9, term)
+		requireFile("at the start", "")
+		see(s, &term, "silent", 10, 19)
+		see(s, &term, "leads", 20, 29)
+		requireFile("at the end of a gap", "silent 10-19")
+		see(s, nil, "free", 30, 90, ended(0, 30, 1))
+		time.Sleep(time.Minute)
+		requireFile("after a minute", "silent 10-19, free 30-90")
+		must(t, s.Close())
+
+		s, _ = openStore(t, path)
+		see(s, nil, "free", 200, 300)
+		must(t, s.Close())
+		requireFile("after a restart", "silent 10-19, free 30-90, unknown 90-200, free 200-300")
+	})
+}
+
+func TestTooManyGapsBecomeUnknownTimeAndNeverLedTime(t *testing.T) {
+	s, _ := openStore(t, "")
+	term := open(0, 1)
+	see(s, &term, "silent", 0, 999, term)
+	for n := 1000; n < 1300; n += 10 {
+		see(s, &term, "leads", n, n+4)
+		see(s, &term, "silent", n+5, n+9)
+	}
+	see(s, nil, "free", 1300, 1304, ended(0, 1300, 1))
+	for n := 1310; n < 1600; n += 10 { // polls fail again and again
+		see(s, nil, "free", n, n+4)
+	}
+	gaps := all(t, s, history.Query{})[0].Gaps
+	if len(gaps) != 20 {
+		t.Fatalf("want ten gaps in the term and ten after it: %s", describe(gaps))
+	}
+	same(t, "the longest and the last gaps", describe([]history.Gap{gaps[0], gaps[9], gaps[19]}),
+		"silent 0-999, silent 1295-1300, free 1590-1594")
+	for n := 1007; n < 1590; n += 10 {
+		covers := func(g history.Gap) bool { return g.Start.Before(second(n)) && g.End.After(second(n)) }
+		if !slices.ContainsFunc(gaps, covers) {
+			t.Errorf("second %d is in none of %s", n, describe(gaps))
+		}
+	}
+}
+
+func TestPollsThatOnlyAskForTheHolderLeaveNoUnknownTime(t *testing.T) {
+	s, _ := openStore(t, "")
+	term := open(0, 1)
+	see(s, &term, "leads", 0, 10, term)
+	snapshot := seen(term)
+	snapshot.Interval, snapshot.Locks[0].Known, snapshot.Locks[0].Verdict = time.Second, true, "silent"
+	snapshot.Locks[0].Streak = lockwatch.Streak{After: second(19), Start: second(20), End: second(22)}
+	s.Record("eu", snapshot)
+	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "silent 20-22")
+}
+
+func TestGapsStayInOrderIfTheClockIsSetBack(t *testing.T) {
+	s, _ := openStore(t, "")
+	term := open(0, 1)
+	see(s, &term, "silent", 0, 99, term)
+	see(s, nil, "free", 50, 60, ended(0, 100, 1))
+	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "silent 0-100, free 100-100")
+}
+
+func TestLineWithAnInvalidGapIsDamage(t *testing.T) {
+	const line = `{"target":"t","datname":"d","lock":"l",` +
+		`"start":"2000-01-02T00:00:00Z","last_seen":"2000-01-02T00:01:00Z",` +
+		`"gaps":[{"start":"2000-01-02T00:00:05Z","end":"2000-01-02T00:00:0%dZ","cause":"of a later release"}]}` + "\n"
+	path := filepath.Join(t.TempDir(), "history")
+	write(t, path, fmt.Appendf(fmt.Appendf(nil, line, 9), line, 1))
+	s, err := history.Read(path)
+	if err == nil || !strings.Contains(err.Error(), "line 2") {
+		t.Errorf("got %v, want an error about line 2", err)
+	}
+	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "of a later release 5-9")
+}
