@@ -31,7 +31,7 @@ plugin: $(PLUGIN)/node_modules/.package-lock.json ## Build the Grafana plugin in
 # Builds the plugin only for this machine, because each platform takes minutes. The linter runs go vet.
 .PHONY: test-plugin
 test-plugin: ## Build and test the Grafana plugin, and test what all dashboards show
-	@dev/tools/setup.sh promtool
+	@dev/tools/setup.sh promtool chromium
 	@dev/tools/timed.sh "$@ npm ci" $(MAKE) $(PLUGIN)/node_modules/.package-lock.json
 	@dev/tools/timed.sh "$@ lint" $(MAKE) lint-plugin
 	@dev/tools/timed.sh "$@ frontend" $(MAKE) plugin-frontend
@@ -46,6 +46,7 @@ plugin-package:
 	@$(MAKE) plugin PLUGIN_MACHINES=$$($(GO) env GOOS)/$$($(GO) env GOARCH)
 	cd $(PLUGIN) && npm run --silent test:package
 
+# One of these tests loads the result of plugin-package in Chromium.
 plugin-backend:
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -shuffle=on -count=1 $(PLUGIN_PACKAGES)
 	$(PLUGIN_ENV) CGO_ENABLED=1 $(GO) -C $(PLUGIN) test -race -vet=off -shuffle=on -count=1 $(PLUGIN_RACE)

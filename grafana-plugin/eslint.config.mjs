@@ -3,8 +3,8 @@ import hooks from 'eslint-plugin-react-hooks';
 import ts from 'typescript-eslint';
 
 export default ts.config(
-  ...ts.configs.strictTypeChecked.map((config) => ({ ...config, files: ['src/**/*.{ts,tsx}'] })),
-  { files: ['src/**/*.{ts,tsx}'], languageOptions: { parserOptions: { projectService: true } } },
+  ...ts.configs.strictTypeChecked.map((config) => ({ ...config, files: ['{src,browser}/**/*.{ts,tsx}'] })),
+  { files: ['{src,browser}/**/*.{ts,tsx}'], languageOptions: { parserOptions: { projectService: true } } },
   { files: ['screens/*.mjs'], extends: ts.configs.strict },
   { files: ['src/**/*.tsx'], ...a11y.flatConfigs.strict },
   {
@@ -13,7 +13,7 @@ export default ts.config(
     rules: { 'react-hooks/rules-of-hooks': 'error', 'react-hooks/exhaustive-deps': 'error' },
   },
   {
-    files: ['src/**/*.{ts,tsx}'],
+    files: ['{src,browser}/**/*.{ts,tsx}'],
     rules: {
       '@typescript-eslint/no-explicit-any': 'error',
       '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],

@@ -5,7 +5,7 @@ export default defineConfig({
   test: {
     environment: 'jsdom',
     setupFiles: ['src/test/setup.ts'],
-    include: ['src/**/*.test.{ts,tsx}'],
+    include: ['src/**/*.test.ts'],
     // Grafana's packages import files that Node.js cannot load.
     server: { deps: { inline: [/@grafana\//] } },
     testTimeout: 20_000,

@@ -41,6 +41,7 @@ const termColumns = columns({
 const jobColumns = columns({
   name: 0,
   state: 100,
+  running: 80,
   failures: 90,
   last_success: 160,
   next_due: 160,
@@ -48,6 +49,7 @@ const jobColumns = columns({
   replica: 110,
   target: 100,
   datname: 110,
+  schema: 90,
   lock: 160,
 });
 const stat = {
@@ -119,8 +121,8 @@ const panels = {
     type: 'state-timeline',
     title: 'Leaders over time',
     description:
-      'Each term, from the first poll that showed it to the first poll after it. Time without polls is unknown. ' +
-      'Past terms show who held the lock, even if that session did not lead.',
+      'Who led when. "no leader" includes the times in which psql or a silent session held the lock. Time without ' +
+      'polls is unknown.',
     targets: [query('timeline')],
     fieldConfig: {
       defaults: { unit: 'none', color: { mode: 'palette-classic' }, custom: { fillOpacity: 80, lineWidth: 0 } },

@@ -4,8 +4,7 @@ import { BehaviorSubject, firstValueFrom, of } from 'rxjs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { testDatasource } from './test/datasource';
-import type { LeaderQuery, LeaderVariableQuery } from './types';
-import { LeaderVariables } from './variables';
+import type { LeaderQuery } from './types';
 
 const request = (maxDataPoints: number): DataQueryRequest<LeaderQuery> => ({
   requestId: 'Q1',
@@ -65,16 +64,8 @@ describe('LeaderDatasource', () => {
     expect(query).toMatchObject({ targets: [], databases: [], locks: [] });
   });
 
-  it('always requests handovers for annotations', () => {
-    const { datasource } = testDatasource();
-    const prepared = datasource.annotations.prepareQuery?.({
-      name: 'x',
-      enable: true,
-      iconColor: 'red',
-      target: { refId: 'Anno', queryType: 'terms', locks: ['l'] },
-    });
-    expect(prepared).toMatchObject({ queryType: 'annotations', locks: ['l'], refId: 'Anno' });
-    expect(datasource.annotations.getDefaultQuery?.()).toEqual({ queryType: 'annotations' });
+  it('starts a new annotation with handovers', () => {
+    expect(testDatasource().datasource.annotations.getDefaultQuery?.()).toEqual({ queryType: 'annotations' });
   });
 
   it('replaces the current state and appends events', () => {
@@ -87,15 +78,5 @@ describe('LeaderDatasource', () => {
       maxDelta: 60_000,
       action: StreamingFrameAction.Append,
     });
-  });
-});
-
-describe('LeaderVariables', () => {
-  it('returns names that match the filters', async () => {
-    const { datasource, getResource } = testDatasource({ target: 'eu' });
-    const query: LeaderVariableQuery = { refId: 'V', kind: 'databases', targets: ['$target'] };
-    const answer = await firstValueFrom(new LeaderVariables(datasource).query({ ...request(1), targets: [query] }));
-    expect(answer.data).toEqual([{ text: 'plexsphere' }]);
-    expect(getResource).toHaveBeenCalledWith('databases', { target: ['eu'], datname: [], lock: [] });
   });
 });

@@ -16,13 +16,14 @@ type Jobs struct {
 type Job struct {
 	Target             string     `json:"target"`
 	Datname            string     `json:"datname"`
-	Lock               string     `json:"lock"` // empty if no configured lock has the key
+	Schema             string     `json:"schema"` // empty with an older exporter
+	Lock               string     `json:"lock"`   // empty if no configured lock has the key
 	Key                string     `json:"key"`
 	Name               string     `json:"name"`
 	Spec               string     `json:"spec"`
 	Zone               string     `json:"zone"`
 	State              string     `json:"state"`    // failing, interrupted, overdue, paused, running or ok
-	Running            bool       `json:"running"`  // a failing or paused job can be running too
+	Running            bool       `json:"running"`  // a failing, overdue or paused job can be running too
 	Failures           int64      `json:"failures"` // since the last success
 	NextDue            *time.Time `json:"next_due"`
 	LastSuccess        *time.Time `json:"last_success"`
@@ -33,10 +34,11 @@ type Job struct {
 	Replica            string     `json:"replica"` // of the last attempt
 }
 
-// JobProblem says why the exporter cannot read the jobs of a target.
+// JobProblem says why jobs of a target are missing, or why their state is uncertain.
 type JobProblem struct {
 	Target  string `json:"target"`
 	Datname string `json:"datname"`
+	Schema  string `json:"schema"` // empty if the problem concerns the whole database
 	Error   string `json:"error"`
 	Grant   string `json:"grant"` // the SQL that lets the exporter's role read them; empty if that is not the reason
 }

@@ -40,6 +40,9 @@ type Lock struct {
 	// Unverified names the grant or setting that the exporter lacks to verify a holder that counts as a leader. Older
 	// exporters never set it.
 	Unverified string `json:"unverified"`
+	// LeaderlessSince is since when each poll has seen that nobody leads, by the exporter's clock. Older exporters never
+	// set it.
+	LeaderlessSince *time.Time `json:"leaderless_since"`
 }
 
 // Leads reports whether the lock has a holder that leads, according to the exporter. Every doubt except [Unexpected]
@@ -87,6 +90,17 @@ type Term struct {
 	LastSeen        time.Time  `json:"last_seen"`
 	End             *time.Time `json:"end"`     // nil if no poll has seen the end
 	Ongoing         bool       `json:"ongoing"` // false without End means that the end is unknown
+	Foreign         bool       `json:"foreign"` // its application_name was not an expected one
+	// Gaps are the periods in which the holder did not lead, and those up to the next term, oldest first. Nil if an older
+	// exporter recorded the term.
+	Gaps *[]Gap `json:"gaps"`
+}
+
+// Gap is a period in which nobody is known to have led, by the clock of the database server.
+type Gap struct {
+	Start time.Time `json:"start"`
+	End   time.Time `json:"end"`
+	Cause string    `json:"cause"` // free, handover, unverified, unknown, or a doubt about the holder
 }
 
 // Filter selects locks by name. An empty list matches every name.

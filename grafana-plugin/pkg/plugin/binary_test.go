@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/grafana/grafana-plugin-sdk-go/backend"
 	"github.com/grafana/grafana-plugin-sdk-go/backend/grpcplugin"
@@ -17,7 +16,7 @@ import (
 )
 
 // startPlugin starts the compiled plugin like Grafana does, and returns clients for its services.
-func startPlugin(t *testing.T) (services map[string]any) {
+func startPlugin(t *testing.T, binary string) (services map[string]any) {
 	t.Helper()
 	client := goplugin.NewClient(&goplugin.ClientConfig{
 		HandshakeConfig: goplugin.HandshakeConfig{
@@ -28,7 +27,7 @@ func startPlugin(t *testing.T) (services map[string]any) {
 			"diagnostics": &grpcplugin.DiagnosticsGRPCPlugin{}, "data": &grpcplugin.DataGRPCPlugin{},
 			"resource": &grpcplugin.ResourceGRPCPlugin{}, "stream": &grpcplugin.StreamGRPCPlugin{},
 		}},
-		Cmd:              exec.Command(stack.pluginBinary),
+		Cmd:              exec.Command(binary),
 		AllowedProtocols: []goplugin.Protocol{goplugin.ProtocolGRPC},
 		Logger:           hclog.NewNullLogger(),
 	})
@@ -46,30 +45,20 @@ func startPlugin(t *testing.T) (services map[string]any) {
 	return services
 }
 
-func TestCompiledPluginWorksWithGrafanaProtocol(t *testing.T) {
+// The test in the browser covers the rest of the protocol.
+func TestCompiledPluginServesMetricsErrorsAndStreams(t *testing.T) {
 	database := newDatabase(t)
 	e := startExporter(t, dsn(database), "127.0.0.1:0")
 	acquireLock(t, database, "api-1")
 	e.await(t, "api-1")
-	services := startPlugin(t)
+	services := startPlugin(t, stack.pluginBinary)
 	diagnostics, _ := services["diagnostics"].(grpcplugin.DiagnosticsClient)
 	queries, _ := services["data"].(grpcplugin.DataClient)
-	resources, _ := services["resource"].(grpcplugin.ResourceClient)
 	streams, _ := services["stream"].(grpcplugin.StreamClient)
 	ctx, cancel := context.WithTimeout(t.Context(), deadline)
 	defer cancel()
-	grafana := backend.ToProto().PluginContext(backend.PluginContext{
-		Namespace: "default", PluginID: "plexsphere-leader-datasource",
-		DataSourceInstanceSettings: &backend.DataSourceInstanceSettings{
-			ID: 1, UID: "uid", Name: "Leader", URL: e.url, Type: "plexsphere-leader-datasource", JSONData: []byte(`{}`),
-			Updated: time.Now(),
-		},
-	})
+	grafana := pluginContext(e)
 
-	health, err := diagnostics.CheckHealth(ctx, &pluginv2.CheckHealthRequest{PluginContext: grafana})
-	if err != nil || health.Status != pluginv2.CheckHealthResponse_OK {
-		t.Fatalf("health: %v, %v", health, err)
-	}
 	metrics, err := diagnostics.CollectMetrics(ctx, &pluginv2.CollectMetricsRequest{PluginContext: grafana})
 	if err != nil || !strings.Contains(string(metrics.Metrics.Prometheus), "go_goroutines") {
 		t.Errorf("metrics: %v", err)
@@ -95,16 +84,6 @@ func TestCompiledPluginWorksWithGrafanaProtocol(t *testing.T) {
 		}
 		return cell(t, frames[0], "holder", 0) == "api-1", frames[0]
 	})
-	resource, err := resources.CallResource(ctx,
-		&pluginv2.CallResourceRequest{
-			PluginContext: grafana, Method: "GET", Path: "databases", Url: "databases?target=default",
-		})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if packet, err := resource.Recv(); err != nil || strings.TrimSpace(string(packet.Body)) != `["`+database+`"]` {
-		t.Errorf("resource: %v, %v", packet, err)
-	}
 	path := strings.TrimPrefix(frames[0].Meta.Channel, "ds/uid/")
 	subscribed, err := streams.SubscribeStream(ctx, &pluginv2.SubscribeStreamRequest{PluginContext: grafana, Path: path})
 	if err != nil || subscribed.Status != pluginv2.SubscribeStreamResponse_OK {

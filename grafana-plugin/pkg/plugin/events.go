@@ -63,7 +63,7 @@ func idOf(lock exporter.Lock) lockID { return lockID{lock.Target, lock.Datname, 
 // same reports whether a lock is unchanged. It ignores the waiters and the age of the heartbeat.
 func same(a, b exporter.Lock) bool {
 	normalize := func(lock exporter.Lock) exporter.Lock {
-		lock.At, lock.Waiters = nil, nil
+		lock.At, lock.Waiters, lock.LeaderlessSince = nil, nil, nil
 		if lock.Holder != nil {
 			holder := *lock.Holder
 			holder.HeartbeatAgeSeconds = nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,31 +81,8 @@ func TestQueriesShowHandover(t *testing.T) {
 		return stats.Rows() == 1 && value == float64(1) && len(stats.Fields[0].Labels) == 3, stats
 	})
 	line := ask(t, d, "timeline", `{}`, recent()).Frames[0]
-	var states []string
-	for row := range line.Rows() {
-		if state, known := line.Fields[1].ConcreteAt(row); known {
-			// On a busy machine, polls may be missing between two terms. Only the start of the range is always unknown.
-			if text, _ := state.(string); row == 0 || text != "unknown" {
-				states = append(states, text)
-			}
-		}
-	}
-	// The exporter saw the lock free before the first term, but only at one moment, not for the whole time.
-	if want := []string{"unknown", "api-1", "no leader", "api-2"}; !slices.Equal(states, want) {
-		t.Errorf("timeline is %q; want %q", states, want)
-	}
-	if last := line.Rows() - 1; line.Fields[1].NilAt(last) == false ||
-		line.Fields[0].At(last).(time.Time).After(time.Now()) {
+	if last := line.Rows() - 1; !line.Fields[1].NilAt(last) || line.Fields[0].At(last).(time.Time).After(time.Now()) {
 		t.Error("the timeline does not end now")
-	}
-	annotations := ask(t, d, "annotations", `{}`, recent()).Frames[0]
-	var titles []string
-	for row := range annotations.Rows() {
-		titles = append(titles, annotations.Fields[3].At(row).(string))
-	}
-	slices.Sort(titles) // the annotation of a term may start before that of the free lock ends
-	if want := []string{"api-1 got the lock", "api-2 got the lock", "no leader"}; !slices.Equal(titles, want) {
-		t.Errorf("annotations are %q; want %q", titles, want)
 	}
 	for path, want := range map[string]string{
 		"targets": `["default"]`, "databases": `["` + database + `"]`, "locks": `["background-leader"]`,

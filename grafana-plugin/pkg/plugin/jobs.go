@@ -47,7 +47,8 @@ func jobsFrame(jobs []exporter.Job) *data.Frame {
 	state := text("state", "", func(j exporter.Job) string { return j.State })
 	state.Config.Mappings = data.ValueMappings{data.ValueMapper{
 		"failing": {Color: "red"}, "interrupted": {Color: "red"}, "overdue": {Color: "red"},
-		"paused": {Color: "orange"}, "running": {Color: "green"}, "ok": {Color: "green"},
+		"paused": {Color: "orange"}, "ok": {Color: "green"},
+		"running": {Color: "blue"}, // the run may hang, which an older exporter never notices
 	}}
 	// Grafana's default is green, which is wrong for a state that a newer exporter adds.
 	state.Config.Color = map[string]any{"mode": "fixed", "fixedColor": grey}
@@ -63,12 +64,13 @@ func jobsFrame(jobs []exporter.Job) *data.Frame {
 		text("replica", "The replica of the last attempt", func(j exporter.Job) string { return j.Replica }),
 		text("target", "", func(j exporter.Job) string { return j.Target }),
 		text("datname", "", func(j exporter.Job) string { return j.Datname }),
+		text("schema", "Empty with an older exporter", func(j exporter.Job) string { return j.Schema }),
 		text("lock", "Empty if the exporter watches no lock with this key", func(j exporter.Job) string { return j.Lock }),
 		text("key", "", func(j exporter.Job) string { return j.Key }),
 		text("spec", "", func(j exporter.Job) string { return j.Spec }),
 		text("zone", "", func(j exporter.Job) string { return j.Zone }),
 		withConfig(column("running", jobs, func(j exporter.Job) bool { return j.Running }), "", "",
-			"Whether an attempt is running. That is also possible for a failing or paused job."),
+			"Whether an attempt is running. That is also possible for a failing, overdue or paused job."),
 		moment("last_attempt_at", "When the last attempt began",
 			func(j exporter.Job) *time.Time { return j.LastAttemptAt }),
 		withConfig(column("last_attempt_seconds", jobs, func(j exporter.Job) *float64 { return j.LastAttemptSeconds }),
@@ -98,6 +100,9 @@ func problemNotice(problem exporter.JobProblem) data.Notice {
 	place := "target " + problem.Target
 	if problem.Datname != "" {
 		place += ", database " + problem.Datname
+	}
+	if problem.Schema != "" {
+		place += ", schema " + problem.Schema
 	}
 	text := fmt.Sprintf("Jobs of %s: %s.", place, strings.TrimSuffix(problem.Error, "."))
 	if problem.Grant != "" {

@@ -1,6 +1,7 @@
 package plugin_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,16 +15,20 @@ import (
 func TestUnobservedTimeIsUnknown(t *testing.T) {
 	const (
 		names   = `"target": "eu", "datname": "db", "lock": "l"`
-		term    = `{` + names + `, "application_name": "a", "start": "2026-12-01T10:10:00Z", `
+		term    = `{` + names + `, "pid": 1, "application_name": "a", "start": "2026-12-01T10:10:00Z", `
 		open    = term + `"last_seen": "2026-12-01T10:30:00Z", "ongoing": `
 		ended   = term + `"last_seen": "2026-12-01T10:29:59Z", "end": "2026-12-01T10:30:00Z", "ongoing": false}`
 		up      = `{"target": "eu", "up": true, "last_success": "2026-12-01T11:00:00Z", "poll_interval_seconds": 1}`
 		down    = `{"target": "eu", "up": false, "last_success": "2026-12-01T10:40:00Z", "poll_interval_seconds": 1}`
-		unknown = `{` + names + `, "verdict": "unknown", "at": "2026-12-01T11:00:00Z"}`
+		unknown = `{` + names + `, "key": "1886156915/1", "verdict": "unknown", "at": "2026-12-01T11:00:00Z"}`
 		free    = `{` + names + `, "verdict": "unheld", "holders": 0, "waiters": 0, "at": "2026-12-01T11:00:00Z"}`
 		other   = `{` + names + `, "verdict": "held", "holders": 1, "waiters": 0, "at": "2026-12-01T11:00:00Z",
 			"holder": {"pid": 2, "visible": true, "application_name": "b", "term_start": "2026-12-01T10:59:59Z"}}`
 	)
+	withGap := func(term, from, to, cause string) string {
+		return fmt.Sprintf(`%s, "gaps": [{"start": "2026-12-01T10:%s:00Z", "end": "2026-12-01T10:%s:00Z", "cause": %q}]}`,
+			strings.TrimSuffix(term, "}"), from, to, cause)
+	}
 	for name, c := range map[string]struct {
 		term, lock, target string
 		states             []string // each with its start minute
@@ -34,7 +39,9 @@ func TestUnobservedTimeIsUnknown(t *testing.T) {
 			[]string{"00 unknown", "10 a", "30 unknown", "00 -"},
 			"",
 		},
-		"ended after the response for terms": {open + `true}`, other, up, []string{"00 unknown", "10 a", "00 -"}, ""},
+		"ended after the response for terms": {
+			open + `true}`, other, up, []string{"00 unknown", "10 a", "30 unknown", "59 b", "00 -"}, "",
+		},
 		"lock no longer watched": {
 			open + `false}`, "", up,
 			[]string{"00 unknown", "10 a", "30 unknown", "00 -"},
@@ -47,7 +54,7 @@ func TestUnobservedTimeIsUnknown(t *testing.T) {
 		},
 		"end unknown, and another session leads": {
 			open + `false}`, other, up,
-			[]string{"00 unknown", "10 a", "30 unknown", "00 -"},
+			[]string{"00 unknown", "10 a", "30 unknown", "59 b", "00 -"},
 			"",
 		},
 		"free, and polled": {
@@ -55,15 +62,34 @@ func TestUnobservedTimeIsUnknown(t *testing.T) {
 			[]string{"00 unknown", "10 a", "30 no leader", "00 -"},
 			"11:00:00",
 		},
+		"free, and seen only since a restart": {
+			ended, strings.Replace(free, `"at"`, `"leaderless_since": "2026-12-01T10:50:00Z", "at"`, 1), up,
+			[]string{"00 unknown", "10 a", "30 unknown", "50 no leader", "00 -"},
+			"11:00:00",
+		},
 		"free, but the target is down": {
-			ended, unknown, down,
+			withGap(ended, "30", "40", "free"), unknown, down,
 			[]string{"00 unknown", "10 a", "30 no leader", "40 unknown", "00 -"},
 			"10:40:00",
 		},
-		"free, but no longer watched": {
-			ended, "", up,
-			[]string{"00 unknown", "10 a", "30 unknown", "00 -"},
+		"free, but no longer watched": {ended, "", up, []string{"00 unknown", "10 a", "30 unknown", "00 -"}, ""},
+		"unverified": {
+			withGap(ended, "10", "20", "unverified"), "", up,
+			[]string{"00 unknown", "10 a (unverified)", "20 a", "30 unknown", "00 -"},
+			"",
+		},
+		"a cause of a newer exporter": {
+			withGap(ended, "20", "25", "new"), "", up,
+			[]string{"00 unknown", "10 a", "20 no leader", "25 a", "30 unknown", "00 -"},
+			"10:25:00",
+		},
+		"psql in a term without gaps": {
+			strings.Replace(ended, `"a"`, `"psql"`, 1), unknown, down,
+			[]string{"00 unknown", "10 no leader", "30 unknown", "00 -"},
 			"10:30:00",
+		},
+		"a stranger in a term without gaps": {
+			strings.Replace(ended, `"a"`, `"a", "foreign": true`, 1), unknown, down, []string{"00 unknown", "00 -"}, "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

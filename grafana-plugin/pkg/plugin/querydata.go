@@ -114,19 +114,13 @@ func (d *Datasource) stats(ctx context.Context, q query) (data.Frames, error) {
 }
 
 func (d *Datasource) annotations(ctx context.Context, q query) (data.Frames, error) {
-	terms, cut, err := d.exporter.Terms(ctx, q.Filter, q.TimeRange.From, q.TimeRange.To, q.limit(defaultSegments))
+	lines, notices, err := d.lockTimelines(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	present, err := d.exporter.Locks(ctx, q.Filter)
-	if err != nil {
-		return nil, err
-	}
-	frame := annotationsFrame(terms, present, q.TimeRange.From, earlier(q.TimeRange.To, time.Now()))
+	frame := annotationsFrame(lines)
 	frame.Meta.ExecutedQueryString = q.executedQuery("api/v1/terms")
-	if cut {
-		frame.AppendNotices(truncatedNotice(len(terms)))
-	}
+	frame.AppendNotices(notices...)
 	return data.Frames{frame}, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,12 +18,11 @@ import (
 const (
 	noLeader     = "no leader"
 	several      = "several holders"
+	handover     = "handover"
 	stateUnknown = "unknown"
-)
 
-// maxMissedPolls is how many polls may be missing before the state counts as unknown. The exporter uses the same
-// number.
-const maxMissedPolls = 3
+	unverifiedSuffix = " (unverified)" // after the name of a holder
+)
 
 // lockID identifies a lock in a database of a target.
 type lockID struct{ target, datname, lock string }
@@ -31,15 +31,14 @@ func (id lockID) String() string { return id.target + " / " + id.datname + " / "
 
 // lockTimeline is the timeline of one lock.
 type lockTimeline struct {
-	id      lockID
-	before  *exporter.Term  // the last term that ended before the range, or nil
-	terms   []exporter.Term // oldest first
-	lock    *exporter.Lock  // nil if the lock is no longer watched
-	target  *exporter.Target
-	changes []stateChange
-	from    time.Time
-	to      time.Time // the end of the range, or now
-	free    bool      // the last state is noLeader
+	id         lockID
+	terms      []exporter.Term // oldest first; the first can end before the range
+	lock       *exporter.Lock  // nil if the lock is no longer watched, or its target is down
+	target     *exporter.Target
+	isElection bool
+	changes    []stateChange
+	from       time.Time
+	to         time.Time // the end of the range, or now
 }
 
 // stateChange is the start of a state.
@@ -49,18 +48,9 @@ type stateChange struct {
 }
 
 func (d *Datasource) timeline(ctx context.Context, q query) (data.Frames, error) {
-	from, to := q.TimeRange.From, q.TimeRange.To
-	terms, cut, err := d.exporter.Terms(ctx, q.Filter, from, to, q.limit(defaultSegments))
+	lines, notices, err := d.lockTimelines(ctx, q)
 	if err != nil {
 		return nil, err
-	}
-	answer, err := d.exporter.Locks(ctx, q.Filter)
-	if err != nil {
-		return nil, err
-	}
-	lines := timelines(terms, answer, from, earlier(to, time.Now()))
-	if !cut {
-		d.findBefore(ctx, lines)
 	}
 	frames, colors := make(data.Frames, 0, len(lines)), newStateColors()
 	earliest := false
@@ -76,14 +66,31 @@ func (d *Datasource) timeline(ctx context.Context, q query) (data.Frames, error)
 			data.NewField("leader", nil, []*string{})))
 		frames[0].Meta = &data.FrameMeta{}
 	}
-	if cut {
-		frames[0].AppendNotices(truncatedNotice(len(terms)))
-	}
+	frames[0].AppendNotices(notices...)
 	if earliest {
 		frames[0].AppendNotices(data.Notice{Severity: data.NoticeSeverityInfo, Text: "The exporter has no data for the " +
 			"start of the time range. It is shown as unknown."})
 	}
 	return frames, nil
+}
+
+// lockTimelines requests what the exporter knows about each lock in the range.
+func (d *Datasource) lockTimelines(ctx context.Context, q query) ([]*lockTimeline, []data.Notice, error) {
+	from, to := q.TimeRange.From, q.TimeRange.To
+	terms, cut, err := d.exporter.Terms(ctx, q.Filter, from, to, q.limit(defaultSegments))
+	if err != nil {
+		return nil, nil, err
+	}
+	answer, err := d.exporter.Locks(ctx, q.Filter)
+	if err != nil {
+		return nil, nil, err
+	}
+	lines := timelines(terms, answer, from, earlier(to, time.Now()))
+	if cut {
+		return lines, []data.Notice{truncatedNotice(len(terms))}, nil
+	}
+	d.findBefore(ctx, lines)
+	return lines, nil, nil
 }
 
 // timelines groups the terms and the current state by lock.
@@ -99,13 +106,18 @@ func timelines(terms []exporter.Term, answer exporter.Locks, from, to time.Time)
 		l := line(lockID{term.Target, term.Datname, term.Lock})
 		l.terms = append(l.terms, term)
 	}
+	keys := make(map[lockID]string)
 	for i, lock := range answer.Locks {
+		keys[lockID{target: lock.Target, lock: lock.Lock}] = lock.Key
 		if lock.Datname != "" { // without a database, the state is unknown
 			line(lockID{lock.Target, lock.Datname, lock.Lock}).lock = &answer.Locks[i]
 		}
 	}
 	sorted := make([]*lockTimeline, 0, len(lines))
 	for _, l := range lines {
+		key, isWatched := keys[lockID{target: l.id.target, lock: l.id.lock}]
+		l.isElection = strings.HasPrefix(key, "1886156915/") ||
+			!isWatched && strings.HasPrefix(l.id.lock, "background-leader")
 		for i, target := range answer.Targets {
 			if target.Target == l.id.target {
 				l.target = &answer.Targets[i]
@@ -124,8 +136,8 @@ func timelines(terms []exporter.Term, answer exporter.Locks, from, to time.Time)
 // maxLookups is the maximum number of requests of findBefore.
 const maxLookups = 100
 
-// findBefore requests the last term before the range, unless a term covers the start of the range. If a request fails,
-// that time stays unknown.
+// findBefore adds the last term before the range, whose gaps can reach into it, unless a term covers the start of the
+// range. If a request fails, that time stays unknown.
 func (d *Datasource) findBefore(ctx context.Context, lines []*lockTimeline) {
 	var all sync.WaitGroup
 	for _, line := range lines[:min(len(lines), maxLookups)] {
@@ -137,21 +149,12 @@ func (d *Datasource) findBefore(ctx context.Context, lines []*lockTimeline) {
 				Targets: []string{line.id.target}, Databases: []string{line.id.datname}, Locks: []string{line.id.lock},
 			}
 			found, _, err := d.exporter.Terms(ctx, only, time.Unix(0, 0), line.from, 1)
-			if err == nil && len(found) > 0 && found[0].End != nil {
-				line.before = &found[0]
+			if err == nil && len(found) > 0 && found[0].End != nil && !found[0].End.After(line.from) {
+				line.terms = slices.Concat(found, line.terms)
 			}
 		})
 	}
 	all.Wait()
-}
-
-// maxGap is the longest time between two polls without counting as unknown.
-func (l *lockTimeline) maxGap() time.Duration {
-	interval := time.Second
-	if l.target != nil && l.target.PollIntervalSeconds > 0 {
-		interval = time.Duration(l.target.PollIntervalSeconds * float64(time.Second))
-	}
-	return maxMissedPolls * interval
 }
 
 // add starts a state, unless it is the current one or starts after the range. States are always in chronological order.
@@ -159,7 +162,6 @@ func (l *lockTimeline) add(at time.Time, state string) {
 	if at.Before(l.from) {
 		at = l.from
 	}
-	l.free = state == noLeader
 	if !at.Before(l.to) {
 		return
 	}
@@ -176,86 +178,32 @@ func (l *lockTimeline) add(at time.Time, state string) {
 	}
 }
 
-// build fills changes. It shows a holder from the first poll with that holder to the first poll without. If polls are
-// missing, the holder is shown only until the last poll with that holder.
+// build fills changes.
 func (l *lockTimeline) build() {
-	var freeSince *time.Time // since when the lock has been free
+	name := l.namer()
 	l.add(l.from, stateUnknown)
-	if l.before != nil {
-		freeSince = l.before.End
-		l.add(*freeSince, noLeader)
-	}
-	names := l.names()
-	for i, term := range l.terms {
-		switch {
-		case term.StartedAfter == nil && freeSince != nil && l.free:
-			l.add(*freeSince, stateUnknown) // the exporter has restarted without its history
-		case term.StartedAfter != nil && term.Start.Sub(*term.StartedAfter) > l.maxGap():
-			l.add(*term.StartedAfter, stateUnknown)
+	for _, p := range l.periods() {
+		switch p.cause {
+		case "":
+			l.add(p.from, name(p.term))
+		case causeUnverified:
+			l.add(p.from, name(p.term)+unverifiedSuffix)
+		case causeHandover:
+			l.add(p.from, handover)
+		case causeSeveral:
+			l.add(p.from, several)
+		case causeUnknown:
+			l.add(p.from, stateUnknown)
+		default:
+			l.add(p.from, noLeader)
 		}
-		l.add(term.Start, names[i])
-		if since, ok := leaderlessSince(term, l.lock); ok {
-			l.add(since, noLeader)
-		}
-		switch {
-		case term.End != nil:
-			if term.End.Sub(term.LastSeen) > l.maxGap() {
-				l.add(term.LastSeen, stateUnknown)
-			}
-			l.add(*term.End, noLeader)
-			freeSince = term.End
-		case !l.isCurrent(term):
-			l.add(term.LastSeen, stateUnknown)
-		}
-	}
-	l.addCurrentState(freeSince)
-}
-
-// leaderlessSince returns since when the holder of an ongoing term has not led. It returns false if the holder leads,
-// and for any other term, because the exporter reports only its current doubt. lock may be nil.
-func leaderlessSince(term exporter.Term, lock *exporter.Lock) (time.Time, bool) {
-	if !term.Ongoing || lock == nil || !lock.HeldWithoutLeader() || lock.Holder == nil || lock.Holder.PID != term.PID {
-		return time.Time{}, false
-	}
-	if age := lock.Holder.HeartbeatAgeSeconds; lock.Doubt == exporter.Silent && age != nil {
-		if last := term.LastSeen.Add(-time.Duration(*age * float64(time.Second))); last.After(term.Start) {
-			return last, true
-		}
-	}
-	return term.Start, true
-}
-
-// isCurrent reports whether polls still show the term. While a target is down, its term counts as ongoing, but no poll
-// confirms it.
-func (l *lockTimeline) isCurrent(term exporter.Term) bool {
-	return term.Ongoing && l.lock != nil && l.lock.Verdict != exporter.Unknown
-}
-
-// addCurrentState adds the state after the last term.
-func (l *lockTimeline) addCurrentState(freeSince *time.Time) {
-	switch {
-	case l.lock == nil || l.lock.Verdict == exporter.Unknown:
-		if !l.free {
-			return
-		}
-		until := freeSince
-		if l.target != nil && l.target.LastSuccess != nil && l.lock != nil {
-			until = l.target.LastSuccess
-		}
-		if until != nil {
-			l.add(*until, stateUnknown)
-		}
-	case l.lock.At == nil:
-	case l.lock.Verdict == exporter.Multiple:
-		l.add(*l.lock.At, several)
-	case l.lock.Verdict == exporter.Unheld && !l.free:
-		l.add(*l.lock.At, noLeader)
+		l.add(p.to, stateUnknown) // the next period replaces it
 	}
 }
 
-// names returns the name of the holder of each term: its application_name, and also its address if several holders have
-// the same name.
-func (l *lockTimeline) names() []string {
+// namer returns a function that names the holder of a term: by its application_name, and also by its address if several
+// holders have the same name.
+func (l *lockTimeline) namer() func(*exporter.Term) string {
 	addresses := make(map[string]map[string]bool)
 	for _, term := range l.terms {
 		if addresses[term.ApplicationName] == nil {
@@ -263,14 +211,12 @@ func (l *lockTimeline) names() []string {
 		}
 		addresses[term.ApplicationName][term.ClientAddr] = true
 	}
-	names := make([]string, len(l.terms))
-	for i, term := range l.terms {
-		names[i] = holderName(term)
+	return func(term *exporter.Term) string {
 		if len(addresses[term.ApplicationName]) > 1 && term.ApplicationName != "" {
-			names[i] = fmt.Sprintf("%s (%s)", holderName(term), cmp.Or(term.ClientAddr, "local"))
+			return fmt.Sprintf("%s (%s)", holderName(*term), cmp.Or(term.ClientAddr, "local"))
 		}
+		return holderName(*term)
 	}
-	return names
 }
 
 func holderName(term exporter.Term) string {

@@ -1,6 +1,5 @@
 import { PluginType, type DataSourceInstanceSettings } from '@grafana/data';
 import type { TemplateSrv } from '@grafana/runtime';
-import { vi } from 'vitest';
 
 import { LeaderDatasource } from '../datasource';
 
@@ -30,7 +29,7 @@ const settings: DataSourceInstanceSettings = {
   },
 };
 
-/** testDatasource returns a data source with these variables and two targets, one database and one lock. */
+/** testDatasource returns a data source with these variables. */
 export function testDatasource(variables: Record<string, string | string[]> = {}) {
   const templates: TemplateSrv = {
     getVariables: () => [],
@@ -43,12 +42,5 @@ export function testDatasource(variables: Record<string, string | string[]> = {}
         return typeof format === 'function' && value !== '__all__' ? format(value) : String(value);
       }),
   };
-  const datasource = new LeaderDatasource(settings, templates);
-  const names: Record<string, string[]> = {
-    targets: ['eu', 'us'],
-    databases: ['plexsphere'],
-    locks: ['background-leader'],
-  };
-  const getResource = vi.spyOn(datasource, 'getResource').mockImplementation((path) => Promise.resolve(names[path]));
-  return { datasource, getResource };
+  return { datasource: new LeaderDatasource(settings, templates) };
 }
