@@ -172,7 +172,7 @@ components:
           description: |
             held: one session holds the lock exclusively. unheld: no session does. multiple: several sessions share it.
             unknown: error has the reason.
-        leads: {type: boolean, description: Whether the lock has a holder that leads. Omitted if the verdict is unknown.}
+        leads: {type: boolean, description: Whether the lock has a holder that leads. Omitted if that is unknown.}
         leaderless_since:
           type: string
           format: date-time
