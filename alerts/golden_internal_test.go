@@ -23,7 +23,7 @@ func TestDocumentationListsAllAlerts(t *testing.T) {
 				cell(a.window))
 		}
 	}
-	golden.RequireSection(t, "../../docs/alert-reference.md", "alerts", table.String())
+	golden.RequireInManual(t, "alerts", table.String())
 }
 
 func TestEachAlertHasItsCommentInTheFile(t *testing.T) {

@@ -13,7 +13,7 @@ func TestDocumentationHasEachMetric(t *testing.T) {
 	table.WriteString("| metric | type | present | value |\n|---|---|---|---|\n")
 	writeRows(&table, lockMetrics())
 	writeRows(&table, targetMetrics())
-	golden.RequireSection(t, "../../docs/metrics.md", "metrics", table.String())
+	golden.RequireInManual(t, "metrics", table.String())
 }
 
 func writeRows[S any](table *strings.Builder, metrics []metric[S]) {

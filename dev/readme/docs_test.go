@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -65,7 +66,7 @@ func requireShown(t *testing.T, document string, sources ...string) {
 
 // The demo runs for 2 seconds instead of a minute.
 func TestDemoOfGettingStarted(t *testing.T) {
-	command := block(t, "docs/getting-started.md", "sh", "make demo")
+	command := manual.Block(t, "sh", "--kill-leader-every=20s")
 	command = replace(t, command, "--kill-leader-every=20s --duration=1m", "--duration=2s --check-interval=500ms")
 	if out := shell(t, command); !strings.Contains(out, "at the end plexsphere-") {
 		t.Errorf("make demo:\n%s", out)
@@ -75,7 +76,7 @@ func TestDemoOfGettingStarted(t *testing.T) {
 func TestInstalledExporterServesMetrics(t *testing.T) {
 	t.Parallel()
 	const shown = "postgres://leader_exporter:change%20me@db.example.com/app?sslmode=verify-full"
-	script := replace(t, block(t, "docs/install.md", "sh", "export LEADER_EXPORTER_DSN"), shown, pgtest.Database(t).DSN)
+	script := replace(t, manual.Block(t, "sh", "export LEADER_EXPORTER_DSN='"+shown), shown, pgtest.Database(t).DSN)
 	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +108,7 @@ func withCommands(t *testing.T, env ...string) []string {
 }
 
 func TestPromtoolAcceptsGeneratedRules(t *testing.T) {
-	out := shellIn(t, t.TempDir(), withCommands(t), block(t, "docs/alert-reference.md", "sh", "leader-exporter rules"))
+	out := shellIn(t, t.TempDir(), withCommands(t), manual.Block(t, "sh", "promtool check rules background-leader"))
 	if !regexp.MustCompile(`SUCCESS: [1-9]\d* rules found`).MatchString(out) {
 		t.Errorf("promtool says:\n%s", out)
 	}
@@ -123,7 +124,7 @@ func TestCommandThatCausesAPageSparesOtherDatabases(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	command := replace(t, block(t, "docs/alerts.md", "sh", "pg_terminate_backend"), "pg_sleep(60)", "pg_sleep(0)")
+	command := replace(t, manual.Block(t, "sh", "pg_terminate_backend"), "pg_sleep(60)", "pg_sleep(0)")
 	shellIn(t, root, append(os.Environ(), "DSN="+demo.DSN), command)
 	if here, there := ended.Ping(t.Context()), spared.Ping(t.Context()); here == nil || there != nil {
 		t.Errorf("the holder in the demo's database: %v; in another: %v; want only the first to end", here, there)
@@ -136,7 +137,7 @@ func TestScrapeConfigIsThatOfTheQuickStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if shown := block(t, "docs/install.md", "yaml", "scrape_configs:"); !strings.HasSuffix(string(quickStart), shown) {
+	if shown := manual.Block(t, "yaml", "api-3:9090"); !strings.HasSuffix(string(quickStart), shown) {
 		t.Errorf("not the end of the quick start:\n%s", shown)
 	}
 }
@@ -146,7 +147,7 @@ func TestProgramOfLoopsSendsReminders(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
 	conn := db.Connect(t)
-	if _, err := conn.Exec(t.Context(), block(t, "examples/README.md", "sql", "reminders")); err != nil {
+	if _, err := conn.Exec(t.Context(), manual.Block(t, "sql", "reminders")); err != nil {
 		t.Fatal(err)
 	}
 	address, err := freeport.Address()
@@ -168,13 +169,10 @@ func TestProgramOfLoopsSendsReminders(t *testing.T) {
 }
 
 func TestConfigurationListsEveryFieldOfTheElector(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "docs", "configuration.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	page, text := manual.Page(t, "\n| `CheckInterval` | `time.Duration` |")
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[leader.Config]()) {
-		if row := "\n| `" + field.Name + "` | `" + field.Type.String() + "` |"; !strings.Contains(string(text), row) {
-			t.Errorf("docs/configuration.md has no row that begins with%s", row)
+		if row := "\n| `" + field.Name + "` | `" + field.Type.String() + "` |"; !strings.Contains(text, row) {
+			t.Errorf("%s has no row that begins with%s", page, row)
 		}
 	}
 }
@@ -185,7 +183,7 @@ func TestRolesNeedNoMoreThanDocumented(t *testing.T) {
 	for _, sql := range []string{
 		"CREATE DATABASE plexsphere",
 		"CREATE ROLE plexsphere LOGIN", "CREATE ROLE leader_exporter LOGIN", "CREATE ROLE stranger LOGIN",
-		block(t, "SECURITY.md", "sql", "REVOKE CONNECT"),
+		manual.Block(t, "sql", "REVOKE CONNECT"),
 	} {
 		if err := server.Exec(t.Context(), "postgres", sql); err != nil {
 			t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -53,7 +54,7 @@ func TestExamplesPayInterestOnce(t *testing.T) {
 			t.Parallel()
 			db := pgtest.Database(t)
 			conn := db.Connect(t)
-			table := block(t, "examples/README.md", "sql", "accounts")
+			table := manual.Block(t, "sql", "accounts")
 			if _, err := conn.PgConn().Exec(t.Context(), table).ReadAll(); err != nil {
 				t.Fatal(err)
 			}
@@ -93,13 +94,13 @@ func TestLeaderMovesOnRequest(t *testing.T) {
 	first.await(t, working)
 	second, _ := start("second")
 	awaitSession(t, db, "second")
-	request := block(t, "docs/maintenance.md", "sh", "step-down")
+	request := manual.Block(t, "sh", "step-down")
 	shell(t, replace(t, request, "localhost:9090", address))
 	second.await(t, working)
 
 	// The SQL ends the session of the second one, which may win again, and the first one may not.
 	conn, done := db.Connect(t), strings.Count(second.output.String(), "lock acquired")
-	if _, err := conn.Exec(t.Context(), block(t, "docs/maintenance.md", "sql", "pg_terminate_backend")); err != nil {
+	if _, err := conn.Exec(t.Context(), manual.Block(t, "sql", "AND objid = 1 AND objsubid = 2 AND granted")); err != nil {
 		t.Fatal(err)
 	}
 	pgtest.Eventually(t, time.Minute, "the second replica leads again", func() (bool, string) {
@@ -118,7 +119,7 @@ func TestScheduledExampleWritesInvoices(t *testing.T) {
 	requireShown(t, "docs/schedule.md", "../../examples/schedule/main.go")
 	db := pgtest.Database(t)
 	conn := db.Connect(t)
-	if _, err := conn.Exec(t.Context(), block(t, "examples/README.md", "sql", "invoices")); err != nil {
+	if _, err := conn.Exec(t.Context(), manual.Block(t, "sql", "CREATE TABLE invoices")); err != nil {
 		t.Fatal(err)
 	}
 	source := replace(t, example(t, "schedule"), "0 3 * * *", "@every 50ms")

@@ -22,5 +22,5 @@ func TestDocumentationHasEachKeyRule(t *testing.T) {
 		}
 		fmt.Fprintf(&table, "| %s | %s |\n", quote(rule.keys), does)
 	}
-	golden.RequireSection(t, "../../../../docs/configuration.md", "keys", table.String())
+	golden.RequireInManual(t, "keys", table.String())
 }

@@ -15,5 +15,5 @@ func TestDocumentationHasEachMetric(t *testing.T) {
 		labels := strings.Join(append([]string{"target"}, m.labels...), "`, `")
 		fmt.Fprintf(&table, "| `%s` | `%s` | %s |\n", m.name, labels, m.help)
 	}
-	golden.RequireSection(t, "../../../../docs/metrics.md", "jobs", table.String())
+	golden.RequireInManual(t, "jobs", table.String())
 }

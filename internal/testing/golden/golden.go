@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 )
 
 // update is set by "make generate" and "make golden".
@@ -56,4 +58,16 @@ func RequireSection(tb testing.TB, name, section, got string) {
 		tb.Fatalf("%s has no section %q", name, section)
 	}
 	Require(tb, name, string(content[:at[2]])+got+string(content[at[3]:]))
+}
+
+// RequireInManual is [RequireSection] for the page of the manual that has the section.
+func RequireInManual(tb testing.TB, section, got string) {
+	tb.Helper()
+	page, _ := manual.Page(tb, "<!-- begin "+section)
+	testdata, _ := filepath.Abs("testdata") // Page has found the working directory
+	name, err := filepath.Rel(testdata, filepath.Join(manual.Root(tb), page))
+	if err != nil {
+		tb.Fatal(err)
+	}
+	RequireSection(tb, name, section, got)
 }
