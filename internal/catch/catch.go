@@ -3,6 +3,7 @@ package catch
 
 import (
 	"errors"
+	"fmt"
 	"runtime/debug"
 )
 
@@ -15,8 +16,20 @@ type Panic struct {
 }
 
 // Call calls fn in a separate goroutine, so that runtime.Goexit does not end the caller's. It returns fn's error, or
-// the panic.
+// the panic. Both are safe to print and to inspect; see [Readable].
 func Call(fn func() error) (panicked *Panic, err error) {
+	if panicked, err = call(fn); panicked == nil {
+		return nil, Readable(err)
+	}
+	if value, isError := panicked.Value.(error); isError {
+		panicked.Value = Readable(value)
+	} else if again, _ := call(func() error { _ = fmt.Sprint(panicked.Value); return nil }); again != nil {
+		panicked.Value = fmt.Sprintf("a %T that cannot be printed", panicked.Value)
+	}
+	return panicked, nil
+}
+
+func call(fn func() error) (panicked *Panic, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
