@@ -18,7 +18,8 @@ type Supervisor struct {
 
 	mu      sync.Mutex // guards the fields below and the state of each worker
 	workers []*worker  // in the order of Add
-	started bool       // Run was called
+	named   map[string]*worker
+	started bool // Run was called
 }
 
 // New returns a [Supervisor] without workers. It returns an error if the Config contradicts itself, or if the
@@ -32,7 +33,7 @@ func New(cfg Config) (*Supervisor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("worker: new supervisor: %w", err)
 	}
-	return &Supervisor{config: cfg, metrics: metrics}, nil
+	return &Supervisor{config: cfg, metrics: metrics, named: map[string]*worker{}}, nil
 }
 
 // Add adds a worker. Its function run should return when its context ends.
@@ -49,7 +50,20 @@ func (s *Supervisor) Add(name string, run func(ctx context.Context) error) error
 		return fmt.Errorf("worker: add %q: %w", name, err)
 	}
 	s.metrics.add(name)
-	s.workers = append(s.workers, &worker{name: name, run: run})
+	s.named[name] = &worker{name: name, run: run}
+	s.workers = append(s.workers, s.named[name])
+	return nil
+}
+
+// StayReady makes [Supervisor.Ready] ignore the worker of that name. Its failures are still logged and counted. It
+// returns an error if no such worker was added.
+func (s *Supervisor) StayReady(name string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.named[name] == nil {
+		return fmt.Errorf("worker: stay ready: there is no worker %q", name)
+	}
+	s.named[name].staysReady = true
 	return nil
 }
 
@@ -61,13 +75,11 @@ func (s *Supervisor) refusalLocked(name string, isNil bool) error {
 		return errors.New("the name is empty or not valid UTF-8")
 	case isNil:
 		return errors.New("the function is nil")
+	case s.named[name] != nil:
+		return errors.New("the name is already in use")
+	default:
+		return nil
 	}
-	for _, w := range s.workers {
-		if w.name == name {
-			return errors.New("the name is already in use")
-		}
-	}
-	return nil
 }
 
 // Run starts all workers and restarts those that fail, until ctx ends. It keeps running when all workers are finished
@@ -146,7 +158,7 @@ func (s *Supervisor) Ready(context.Context) error {
 	defer s.mu.Unlock()
 	var exhausted []error
 	for _, w := range s.workers {
-		if w.exhausted != nil {
+		if w.exhausted != nil && !w.staysReady {
 			exhausted = append(exhausted, fmt.Errorf("worker %q has exhausted its budget of %d restarts within %v: %w",
 				w.name, s.config.Restarts, s.config.Window, w.exhausted))
 		}

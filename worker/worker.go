@@ -16,8 +16,9 @@ type worker struct {
 	run      func(ctx context.Context) error
 	restarts []time.Time // within Window, oldest first
 
-	alive     bool  // its goroutine runs
-	exhausted error // the last failure of an exhausted worker, else nil
+	alive      bool  // its goroutine runs
+	exhausted  error // the last failure of an exhausted worker, else nil
+	staysReady bool  // Ready ignores it
 }
 
 // supervise runs the worker until ctx ends, or until the worker is finished or exhausted for good.
