@@ -85,6 +85,9 @@ func (e *Elector) Run(ctx context.Context) error {
 	}
 }
 
+// Key returns the key of the election's lock. Safe for concurrent use.
+func (e *Elector) Key() lockkey.Key { return e.key }
+
 // nextCheck returns when the check after the one that was due at the given time is due: an interval later, or now if
 // that is already over. A check that came early does not move the next one.
 //

@@ -7,13 +7,16 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/jackc/puddle/v2"
+
+	"github.com/plexsphere/leader-exporter/internal/hook"
 )
 
 // The election goes on when the pool fails, so a replica that cannot work can get the lock, or keep it. Such a leader
 // offers the lock to the others: it unlocks, lets each standby have a check, and asks again on the same session.
 //
 // A full pool alone is no reason, because a burst of requests or a long job fills it too. It must have lent nothing in
-// the whole term, or have no connection left and get no new one.
+// the whole term, have no connection left and get no new one, or be closed.
 
 // checksBeforeOffer is the number of checks in a row in which the pool must fail.
 const checksBeforeOffer = 6
@@ -43,7 +46,7 @@ func (f *fitness) works() { f.hasLent, f.failures, f.pause, f.notBefore = true, 
 // and an error if the lock session has ended meanwhile.
 func (e *Elector) yieldIfUnfit(ctx, bounded context.Context, t *term) (isLeading bool, _ error) {
 	f := &e.fitness
-	if !e.doubtsPool(t) || time.Now().Before(f.notBefore) {
+	if !e.doubtsPool(ctx, t) || time.Now().Before(f.notBefore) {
 		return true, nil
 	}
 	failure, ended := e.testPool(ctx, bounded)
@@ -70,7 +73,7 @@ func (e *Elector) yieldIfUnfit(ctx, bounded context.Context, t *term) (isLeading
 }
 
 // doubtsPool reports whether the pool needs a test. An empty pool that nobody uses needs none until a login fails.
-func (e *Elector) doubtsPool(t *term) bool {
+func (e *Elector) doubtsPool(ctx context.Context, t *term) bool {
 	f, stat := &e.fitness, e.pool.Stat()
 	loginsFail := f.failures > 0 || f.isRefused || stat.NewConnsCount() > f.opened
 	f.opened = stat.NewConnsCount()
@@ -80,12 +83,25 @@ func (e *Elector) doubtsPool(t *term) bool {
 		return false
 	case f.trustsWork(t):
 		return false
-	case !f.hasLent, loginsFail && stat.IdleConns()+stat.AcquiredConns() == 0:
+	case !f.hasLent, loginsFail && stat.IdleConns()+stat.AcquiredConns() == 0,
+		t.Failed.Load() && e.isPoolClosed(ctx):
 		return true
 	default:
 		f.failures = 0
 		return false
 	}
+}
+
+// isPoolClosed asks the pool for a connection, because nothing else tells. A closed pool refuses at once.
+func (e *Elector) isPoolClosed(ctx context.Context) bool {
+	if stat := e.pool.Stat(); stat.IdleConns() > 0 || stat.AcquiredConns()+stat.ConstructingConns() >= stat.MaxConns() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, e.interval/50)
+	defer cancel()
+	return errors.Is(hook.Run(ctx, e.hooks.pool, func() error {
+		return e.pool.AcquireFunc(ctx, func(*pgxpool.Conn) error { return nil })
+	}), puddle.ErrClosedPool)
 }
 
 // testPool borrows a connection. It returns why it could not, and why the lock session has ended meanwhile.

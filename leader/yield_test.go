@@ -85,6 +85,24 @@ func brokenLeaders() map[string]func(t *testing.T, host *leadertest.Client) *rep
 			exhaust(t, pool)
 			return newReplica(t, pool, interval).run(t)
 		},
+		"closed": func(t *testing.T, host *leadertest.Client) *replica {
+			r := newReplica(t, host.Pool(t), interval).run(t)
+			synctest.Wait()
+			r.pool.Close()
+			return r
+		},
+		"closed with a connection in use": func(t *testing.T, host *leadertest.Client) *replica {
+			r := newReplica(t, host.Pool(t), interval).run(t)
+			synctest.Wait()
+			held, err := r.pool.Acquire(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(held.Release)
+			go r.pool.Close()
+			synctest.Wait()
+			return r
+		},
 		"PrepareConn fails":    refusing(true),
 		"PrepareConn destroys": refusing(false),
 		"logins fail":          later(failingLogins),
