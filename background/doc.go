@@ -3,8 +3,8 @@
 //	bg, err := background.New(background.Config{Pool: pool})
 //
 //	bg.Every("expire", time.Minute, expire)      // on the leader
-//	bg.CronTx("invoices", "0 3 * * *", invoices) // commits once for each due time
-//	bg.Cron("report", "@daily", report)          // runs at least once for each due time
+//	bg.CronTx("invoices", "0 3 * * *", invoices) // commits at most once for a due time
+//	bg.Cron("report", "@daily", report)          // can run again for a due time
 //	bg.WhileLeader("archiver", archive)          // once in each term of the leader
 //	bg.Everywhere("capacity", sample)            // on every replica
 //

@@ -78,6 +78,6 @@ func sampling(isLeader func() bool) func(context.Context) error {
 }
 
 func writeInvoices(ctx context.Context, tx pgx.Tx, due time.Time) error {
-	_, err := tx.Exec(ctx, `INSERT INTO invoices (due) VALUES ($1)`, due)
+	_, err := tx.Exec(ctx, `INSERT INTO invoices (due, since, until) SELECT $1, max(until), now() FROM invoices`, due)
 	return err
 }

@@ -17,12 +17,13 @@ type Option struct {
 }
 
 type settings struct {
-	name    string
-	timeout time.Duration
-	zone    *time.Location
-	level   pgx.TxIsoLevel
-	probe   string // its name; empty if there is none
-	boots   bool
+	name       string
+	timeout    time.Duration
+	zone       *time.Location
+	level      pgx.TxIsoLevel
+	probe      string // its name; empty if there is none
+	boots      bool
+	staysReady bool
 }
 
 // Timeout ends the context of each pass or run after this time. By default there is no limit. Set it if healthy work
@@ -63,6 +64,12 @@ func NamedProbe(name string) Option {
 // Boot also runs a pass when a replica starts, even if it does not lead. The replica is not ready before that pass has
 // ended. It has no term, so leader.BeginFunc only returns leader.ErrNoTerm in it. That is no failure of the pass.
 func Boot() Option { return Option{"Boot", func(s *settings) error { s.boots = true; return nil }} }
+
+// StayReady keeps the replica ready while this work of [Runner.WhileLeader] or [Runner.Everywhere] keeps failing. Set
+// it if your requests do not need the work. The alerts still report the failures.
+func StayReady() Option {
+	return Option{"StayReady", func(s *settings) error { s.staysReady = true; return nil }}
+}
 
 func apply(name string, options []Option, allowed []string) (s settings, err error) {
 	s.name = name

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -18,6 +19,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
 const maxWait = time.Minute
@@ -119,24 +121,24 @@ func TestPostgresTransactionInsideAnotherNeedsNoPlace(t *testing.T) {
 	}
 }
 
-// A pool that is too small is named, whether or not the pass that waits is guarded.
-func TestPostgresPassThatWaitsForThePoolIsNamed(t *testing.T) {
-	t.Parallel()
-	pool, isFull := poolOf(t, pgtest.Database(t), 1), make(chan struct{})
-	r := newReplica(t, background.Config{Pool: pool, CheckInterval: time.Second})
-	fill := sync.OnceFunc(func() { close(isFull) })
-	r.WhileLeader("export", func(ctx context.Context) error {
-		return pool.AcquireFunc(ctx, func(*pgxpool.Conn) error { fill(); return sleep(ctx, time.Hour) })
-	})
-	r.Every("plain", time.Second, func(ctx context.Context) error { return pool.Ping(ctx) })
-	r.Every("guarded", time.Second, func(ctx context.Context) error {
-		return leader.BeginFunc(ctx, pool, func(pgx.Tx) error { return nil })
-	})
-	r.run(t)
-	<-isFull
-	pgtest.Eventually(t, maxWait, "two warnings", func() (bool, string) {
-		log := strings.Join(r.logs.With("max_conns=1"), "\n")
-		return strings.Contains(log, "loop=plain") && strings.Contains(log, "loop=guarded"), log
+// T13: A pool that is too small gets one line, however many passes wait for it, guarded or not.
+func TestFullPoolIsLoggedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pool := leadertest.NewServer(t).Client("a").Pool(t, func(c *pgxpool.Config) { c.MaxConns = 1 })
+		r := newReplica(t, background.Config{Pool: pool})
+		r.WhileLeader("export", func(ctx context.Context) error {
+			return pool.AcquireFunc(ctx, func(*pgxpool.Conn) error { return sleep(ctx, time.Hour) })
+		})
+		for i := range 5 {
+			r.Every(fmt.Sprint("plain ", i), time.Second, func(ctx context.Context) error { return pool.Ping(ctx) })
+			r.Every(fmt.Sprint("guarded ", i), time.Second, func(ctx context.Context) error {
+				return leader.BeginFunc(ctx, pool, func(pgx.Tx) error { return nil })
+			})
+		}
+		r.run(t)
+		if pass(time.Minute); len(r.logs.With("max_conns=1")) != 1 {
+			t.Errorf("%q", r.logs.With(""))
+		}
 	})
 }
 

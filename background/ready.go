@@ -36,7 +36,8 @@ func (r *Runner) Readyz() http.Handler {
 // Probes returns the result of each readiness probe by its name. Besides those of the option [Probe], there are two:
 //
 //   - "background" fails unless Run is active and the boot passes have ended, and if work was defined too late.
-//   - "workers" fails while work of WhileLeader or Everywhere has kept failing for about five minutes.
+//   - "workers" fails while work of WhileLeader or Everywhere has kept failing for about five minutes, unless
+//     it has the option [StayReady].
 func (r *Runner) Probes(ctx context.Context) map[string]error {
 	r.mu.Lock()
 	probes := maps.Clone(r.probes)

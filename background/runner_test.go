@@ -274,3 +274,20 @@ func TestReadinessFollowsBootPassesAndProbes(t *testing.T) {
 		}
 	})
 }
+
+// W11: Work with StayReady keeps failing, which the metrics show and readiness does not. Other work still counts.
+func TestFailingWorkCanLeaveTheReplicaReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, broken := leading(t), func(context.Context) error { return errBroken }
+		r.Everywhere("sample", broken, background.StayReady())
+		r.WhileLeader("archive", broken, background.StayReady())
+		r.Everywhere("needed", func(ctx context.Context) error { return errors.Join(sleep(ctx, time.Second), errBroken) })
+		r.run(t)
+		pass(10 * time.Minute)
+		problems := fmt.Sprint(r.Ready(t.Context()))
+		if strings.Count(problems, "exhausted") != 1 || !strings.Contains(problems, "needed") ||
+			value(t, r.registry, "worker_exhausted", "sample")+value(t, r.registry, "worker_exhausted", "archive") != 2 {
+			t.Error(problems)
+		}
+	})
+}

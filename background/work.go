@@ -11,7 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/guardtx"
+	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/loop"
 	"github.com/plexsphere/leader-exporter/schedule"
 )
@@ -28,7 +29,7 @@ func (r *Runner) Every(name string, period time.Duration, pass func(ctx context.
 	r.define(name, options, []string{"Timeout", "Probe", "Boot"}, func(s settings) (function, error) {
 		cfg := r.loopConfig(name)
 		cfg.Every, cfg.Timeout, cfg.AtTermStart = min(max(period, time.Millisecond), time.Hour), s.timeout, true
-		ticker, err := loop.NewTicker(cfg, leavingRoom(pass))
+		ticker, err := loop.NewTicker(cfg, pass)
 		if period > time.Hour {
 			err = errors.Join(err, fmt.Errorf("the period of %v is more than an hour: use Cron or CronTx", period))
 		} else if period < time.Millisecond {
@@ -46,13 +47,14 @@ func (r *Runner) Every(name string, period time.Duration, pass func(ctx context.
 		if s.boots {
 			return r.afterBoot(name, ticker), nil
 		}
-		return ticker.Run, nil
+		return leavingRoom(ticker.Run), nil
 	})
 }
 
-// CronTx runs job on the leader, at the due times of spec. Its transaction commits once for a due time, whatever
-// crashes. A job that fails is rolled back and tried again. If several due times have passed, one run makes up for
-// them, with the oldest as due. spec is cron's five fields, or a name such as @daily. See [schedule.NewTx].
+// CronTx runs job on the leader, at the due times of spec. Its transaction commits at most once for a due time,
+// whatever crashes. A job that fails is rolled back and tried again. If several due times have passed, one run makes up
+// for them, with the oldest as due. So let job do all outstanding work. spec is cron's five fields, or a name such as
+// @daily. See [schedule.NewTx].
 //
 // CronTx takes the options [Timeout], [In] and [Isolation].
 func (r *Runner) CronTx(name, spec string, job func(ctx context.Context, tx pgx.Tx, due time.Time) error,
@@ -73,16 +75,16 @@ func (r *Runner) Cron(name, spec string, job func(ctx context.Context, due time.
 		if job == nil {
 			return schedule.New(cfg, nil)
 		}
-		return schedule.New(cfg, func(ctx context.Context, due time.Time) error { return job(guardtx.LeaveRoom(ctx), due) })
+		return schedule.New(cfg, func(ctx context.Context, due time.Time) error { return job(room.ForWork(ctx), due) })
 	})
 }
 
 // WhileLeader calls run once in each term of the leader, for work that sets its own pace. Its context ends with the
 // term. If it returns an error before that, it is called again after a pause. See [loop.WhileLeader].
 //
-// WhileLeader takes no option.
+// WhileLeader takes the option [StayReady].
 func (r *Runner) WhileLeader(name string, run func(ctx context.Context) error, options ...Option) {
-	r.define(name, options, nil, func(settings) (function, error) {
+	r.define(name, options, []string{"StayReady"}, func(settings) (function, error) {
 		w, err := loop.NewWhileLeader(r.loopConfig(name), leavingRoom(run))
 		return w.Run, err
 	})
@@ -91,9 +93,14 @@ func (r *Runner) WhileLeader(name string, run func(ctx context.Context) error, o
 // Everywhere calls run once on every replica, for work that sets its own pace. Its context ends when the replica stops.
 // If it returns an error before that, it is called again after a pause. If it returns nil, it has finished.
 //
-// Everywhere takes no option.
+// Everywhere takes the option [StayReady].
 func (r *Runner) Everywhere(name string, run func(ctx context.Context) error, options ...Option) {
-	r.define(name, options, nil, func(settings) (function, error) { return leavingRoom(run), nil })
+	r.define(name, options, []string{"StayReady"}, func(settings) (function, error) {
+		if run == nil {
+			return nil, errors.New("the function is nil")
+		}
+		return leavingRoom(func(ctx context.Context) error { return run(termctx.WithWork(ctx, name, r.config.Logger)) }), nil
+	})
 }
 
 // define adds a worker, or records a mistake. build runs under the mutex.
@@ -111,7 +118,9 @@ func (r *Runner) define(name string, options []Option, allowed []string, build f
 		err = errors.Join(err, errors.New("it was defined after Run had begun, so it does not run"))
 		r.config.Logger.ErrorContext(context.Background(), "background work was defined too late", slog.String("loop", name))
 	case err == nil:
-		err = r.supervisor.Add(name, run)
+		if err = r.supervisor.Add(name, run); err == nil && s.staysReady {
+			err = r.supervisor.StayReady(name)
+		}
 	}
 	if err != nil {
 		r.mistakes = append(r.mistakes, fmt.Errorf("background: work %q: %w", name, err))
@@ -148,15 +157,27 @@ func (r *Runner) afterBoot(name string, ticker *loop.Ticker) function {
 	var once sync.Once
 	return func(ctx context.Context) error {
 		once.Do(func() {
-			if err := ticker.Boot(ctx); err != nil && ctx.Err() == nil {
+			if err := r.boot(ctx, name, ticker); err != nil && ctx.Err() == nil {
 				r.config.Logger.WarnContext(ctx, "background boot pass failed", slog.String("loop", name), slog.Any("error", err))
 			}
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.booting--
 		})
-		return ticker.Run(ctx)
+		return ticker.Run(room.ForWork(ctx))
 	}
+}
+
+// boot runs the boot pass when the pool has room for it. The wait is not part of its Timeout.
+func (r *Runner) boot(ctx context.Context, name string, ticker *loop.Ticker) error {
+	if r.config.Pool != nil {
+		place, err := room.Enter(termctx.WithWork(ctx, name, r.config.Logger), r.config.Pool, room.Boot)
+		if err != nil {
+			return err
+		}
+		defer place.Leave()
+	}
+	return ticker.Boot(ctx)
 }
 
 // leavingRoom keeps the guarded transactions of all work from taking the pool's last connection. When a term begins,
@@ -165,5 +186,5 @@ func leavingRoom(run function) function {
 	if run == nil {
 		return nil
 	}
-	return func(ctx context.Context) error { return run(guardtx.LeaveRoom(ctx)) }
+	return func(ctx context.Context) error { return run(room.ForWork(ctx)) }
 }

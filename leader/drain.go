@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 )
 
@@ -13,23 +14,43 @@ import (
 //
 // When stop ends, [Elector.Do] starts no new work, and the leader keeps its lock. When the running calls of Do have
 // returned, or after limit, the context ends and the replica hands over. Contexts of Term and Wait do not delay that.
-// Safe for concurrent use.
+// No replica starts work during a drain, so keep limit short. Safe for concurrent use.
 func (e *Elector) WithDrain(stop context.Context, limit time.Duration) context.Context {
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(stop))
 	e.drains.Store(ctx, stop)
 	context.AfterFunc(stop, func() {
 		const pause = 5 * time.Millisecond
+		if e.passes.Load() > 0 && limit > 0 {
+			e.logger.InfoContext(ctx, "background leader waits for its work before it stops", slog.Duration("limit", limit),
+				slog.Any("work", e.runningWork()))
+		}
 		for end := time.Now().Add(limit); e.passes.Load() > 0 && time.Now().Before(end); {
 			time.Sleep(pause)
 		}
 		if e.passes.Load() > 0 {
-			e.logger.WarnContext(ctx, "background leader stops before its work has finished", slog.Duration("limit", limit))
+			e.logger.WarnContext(ctx, "background leader stops before its work has finished", slog.Duration("limit", limit),
+				slog.Any("work", e.runningWork()))
 		}
 		cancel(context.Cause(stop))
 		e.requestStepDown(0) // ends the term before Do starts work again
 		e.drains.Delete(ctx)
 	})
 	return ctx
+}
+
+// runningWork returns the names of the loops and jobs that are in a call of Do.
+func (e *Elector) runningWork() (names []string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if t := e.current.Load(); t != nil {
+		for c := range t.contexts {
+			if c.work != "" {
+				names = append(names, c.work)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // beginPass counts a call of Do. During a drain it returns false instead, unless the call is a part of another.

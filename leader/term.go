@@ -31,6 +31,7 @@ type term struct {
 // termContext is a context that ends with the term.
 type termContext struct {
 	cancel context.CancelCauseFunc
+	work   string // the loop or job whose call of Do this is, or nothing
 }
 
 // Term returns a context that ends when parent ends or when the replica stops leading. In the second case
@@ -125,11 +126,7 @@ func (e *Elector) startTerm(ctx context.Context, s *session, sent time.Time) boo
 	grant := guardtx.Grant{Number: s.number, Started: s.started, Database: s.database}
 	t := &term{Term: guardtx.NewTerm(e.key, grant, e.statements.orphanBound), contexts: map[*termContext]struct{}{}}
 	t.Jobs, t.Interval, t.Logger, t.End = new(sync.Map), e.interval, e.logger, e.statements.endMarked(s.number)
-	t.Replica, t.Resigned = e.name, new(atomic.Bool)
-	t.PoolUse = func() (int32, int32) {
-		stat := e.pool.Stat()
-		return stat.AcquiredConns(), stat.MaxConns()
-	}
+	t.Replica, t.Resigned, t.Pool = e.name, new(atomic.Bool), e.pool
 	t.Refused = func(isOver bool) {
 		e.metrics.refused.Inc()
 		if isOver {
@@ -203,6 +200,9 @@ func (e *Elector) join(parent context.Context, t *term) (context.Context, contex
 	}
 	ctx, cancel := context.WithCancelCause(parent)
 	m := &termContext{cancel: cancel}
+	if termctx.From(parent) == &t.pass {
+		m.work = termctx.WorkOf(parent)
+	}
 	t.contexts[m] = struct{}{}
 	leave := func() {
 		e.mu.Lock()

@@ -168,7 +168,7 @@ func numberOf(term context.Context) uint64 {
 func (t *Ticker) tick(ctx context.Context) bool {
 	var called, panicked bool
 	var took time.Duration
-	kept, err := t.config.Leader.Do(ctx, func(term context.Context) (err error) {
+	kept, err := t.config.Leader.Do(t.runner.Named(ctx), func(term context.Context) (err error) {
 		called, t.lastTerm = true, numberOf(term)
 		start := time.Now()
 		panicked, err = t.runner.Call(term, t.pass)

@@ -7,7 +7,9 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"github.com/plexsphere/leader-exporter/internal/catch"
 	"github.com/plexsphere/leader-exporter/internal/pass"
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
 // WhileLeader calls a long-running function once per term, while its replica leads. Create one with [NewWhileLeader].
@@ -70,6 +72,7 @@ func (w *WhileLeader) lead(ctx, term context.Context) error {
 		w.config.Logger.InfoContext(ctx, "background loop done for this term", slog.String("loop", w.config.Name))
 	case err == nil:
 	case term.Err() == nil, ctx.Err() != nil && !isContextError(term, err):
+		termctx.From(term).NoteFailure()
 		return err
 	case ctx.Err() == nil:
 		w.config.Logger.InfoContext(ctx, "background loop cut short by a demotion",
@@ -86,5 +89,5 @@ func isContextError(ctx context.Context, err error) bool {
 
 func (w *WhileLeader) call(term context.Context) error {
 	defer w.metrics.Begin()()
-	return w.run(pass.Runner{Metrics: w.metrics, Logger: w.config.Logger}.Named(term))
+	return catch.Readable(w.run(pass.Runner{Metrics: w.metrics, Logger: w.config.Logger}.Named(term)))
 }

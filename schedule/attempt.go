@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -14,8 +13,8 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/guardtx"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/internal/room"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
-	"github.com/plexsphere/leader-exporter/leader"
 )
 
 // AttemptsSQL creates the table that has the last attempt and the pause of each job. It belongs in the schema of
@@ -42,23 +41,16 @@ const AttemptsSQL = `CREATE TABLE IF NOT EXISTS plexsphere_schedule_attempts (
 const (
 	readAttemptSQL = `SELECT due, began, ended IS NULL, replica, failures, interruptions, paused_until, commanded_at,
 		error_at FROM %s WHERE ` + isJob
-	// beginSQL writes nothing if an operator has paused the job since it was read.
+	// beginSQL writes nothing if an operator has paused the job since it was read, or if the last leader has
+	// meanwhile recorded the end of the attempt that seemed interrupted.
 	beginSQL = `INSERT INTO %s AS stored (election, name, due, began, replica, term, failures, interruptions)
 		VALUES ($1, $2, $3, pg_catalog.clock_timestamp(), $4, $5, $6, $7) ON CONFLICT (election, name) DO UPDATE
 		SET due = $3, began = excluded.began, ended = NULL, replica = $4, term = $5, failures = $6, interruptions = $7,
 			error = coalesce($8, stored.error), error_at = CASE WHEN $8 IS NULL THEN stored.error_at ELSE excluded.began END
-		WHERE (stored.paused_until OPERATOR(pg_catalog.>) excluded.began) IS NOT TRUE RETURNING began`
+		WHERE (stored.paused_until OPERATOR(pg_catalog.>) excluded.began) IS NOT TRUE
+			AND (stored.ended IS NULL OR NOT $9) RETURNING began`
 	// stillDueSQL follows it, because a command that skips or removes the job locks the attempt's row first.
 	stillDueSQL = `SELECT FROM %s WHERE ` + isJob + ` AND next_due OPERATOR(pg_catalog.=) $3`
-	isAttempt   = ` WHERE ` + isJob + ` AND began OPERATOR(pg_catalog.=) $3`
-	succeedSQL  = `UPDATE %s SET ended = pg_catalog.clock_timestamp(), failures = 0, interruptions = 0` + isAttempt
-	failSQL     = `UPDATE %s SET ended = pg_catalog.clock_timestamp(), failures = failures OPERATOR(pg_catalog.+) 1,
-		interruptions = 0, error = $4, error_at = pg_catalog.clock_timestamp()` + isAttempt
-	// resignSQL ends an attempt without a result. If the next leader was quicker, it has counted an interruption.
-	resignSQL = `UPDATE %s SET
-		ended = CASE WHEN began OPERATOR(pg_catalog.=) $3 THEN pg_catalog.clock_timestamp() ELSE ended END,
-		interruptions = CASE WHEN began OPERATOR(pg_catalog.=) $3 THEN interruptions
-			ELSE greatest(interruptions OPERATOR(pg_catalog.-) 1, 0) END WHERE ` + isJob
 )
 
 // attempt is what the second table says about a job that is due.
@@ -112,7 +104,7 @@ func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, table string
 
 // beginAttempt records an attempt in a transaction of its own, so that the record survives a crash. It returns when the
 // attempt began, or zero if there is no record. It returns errChanged if the job must not run after all.
-func (j *Job) beginAttempt(term context.Context, r row) (began time.Time, err error) {
+func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (began time.Time, err error) {
 	a, t := r.attempt, termctx.From(term)
 	if a.table == "" {
 		return began, nil
@@ -123,16 +115,14 @@ func (j *Job) beginAttempt(term context.Context, r row) (began time.Time, err er
 			"the job may crash its process, unless the replicas were killed or lost the lock",
 			a.interruptions, a.replica)))
 	}
-	err = j.patiently(term, func(limit time.Duration) error {
-		ctx, cancel := context.WithTimeoutCause(term, limit, errNoAnswer)
-		defer cancel()
-		return unanswered(ctx, leader.BeginTxFunc(ctx, j.config.Pool, readCommitted(), func(tx pgx.Tx) error {
+	err = j.patiently(term, place, func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
+		return guardtx.RunOn(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
 			if err := tx.QueryRow(ctx, fmt.Sprintf(beginSQL, a.table), t.Election, j.config.Name, r.due,
-				jobtable.Shorten(t.Replica), t.Number, a.failures, a.interruptions, failure).Scan(&began); err != nil {
+				jobtable.Shorten(t.Replica), t.Number, a.failures, a.interruptions, failure, a.hasNoEnd).Scan(&began); err != nil {
 				return err
 			}
 			return tx.QueryRow(ctx, fmt.Sprintf(stillDueSQL, j.table), t.Election, j.config.Name, r.due).Scan()
-		}))
+		})
 	})
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
@@ -143,44 +133,6 @@ func (j *Job) beginAttempt(term context.Context, r row) (began time.Time, err er
 	default:
 		return began, j.explain("write", err)
 	}
-}
-
-// endAttempt records the result of a run. A run that a lost term has cut short stays without an end.
-//
-// It tries only once. If the record is lost, the row of due times still shows a success, and the next attempt follows a
-// failure within a minute.
-func (j *Job) endAttempt(term context.Context, table string, began time.Time, result error) {
-	t := termctx.From(term)
-	statement, values, limit := succeedSQL, []any{t.Election, j.config.Name, began}, j.firstLimit(term)
-	isLost := errors.Is(context.Cause(term), leader.ErrLeadershipLost) && (t.Resigned == nil || !t.Resigned.Load())
-	switch {
-	case began.IsZero(), result != nil && isLost:
-		return
-	case result != nil && term.Err() != nil:
-		statement, limit = resignSQL, time.Second
-	case result != nil:
-		statement, values = failSQL, append(values, jobtable.Shorten(result.Error()))
-	}
-	j.ended = began
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(term), limit)
-	defer cancel()
-	defer context.AfterFunc(term, func() { time.AfterFunc(time.Second, cancel) })()
-	if err := j.execute(ctx, fmt.Sprintf(statement, table), values); err != nil && result != nil && term.Err() == nil {
-		j.runner.Logger.WarnContext(term, "background job could not record its failure", slog.String("loop", j.config.Name),
-			slog.Any("error", err))
-	}
-}
-
-func (j *Job) execute(ctx context.Context, statement string, values []any) error {
-	conn, err := j.config.Pool.Acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer guardtx.Release(j.config.Pool, conn, 0)
-	return pgx.BeginTxFunc(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, statement, values...)
-		return err
-	})
 }
 
 // isUnusable reports whether a table, its key or a right is missing. After any other error, a job that went on without

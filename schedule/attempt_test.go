@@ -261,9 +261,11 @@ func TestSearchForTheSecondTableBlocksNoConnection(t *testing.T) {
 	db := database(t)
 	execute(t, db, schedule.TableSQL+fmt.Sprintf(`; REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER %s;
 		GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO %[1]s`, db.Name))
+	var isInjected atomic.Bool
 	pool := db.Pool(t, func(c *pgxpool.Config) {
 		c.ConnConfig.User, c.ConnConfig.Tracer = db.Name, &acquireHook{hook: func(ctx context.Context) {
-			if strings.Contains(string(debug.Stack()), "(*board).list") {
+			if strings.Contains(string(debug.Stack()), "(*board).look") {
+				isInjected.Store(true)
 				<-ctx.Done() // as if the other jobs had taken all connections
 			}
 		}}
@@ -272,7 +274,9 @@ func TestSearchForTheSecondTableBlocksNoConnection(t *testing.T) {
 	waiting := r.job(t, "waits", record)
 	r.Spec = "@every 100ms"
 	r.start(t, waiting, r.job(t, "runs", record))
-	await(t, db, "SELECT max(at) - min(at) > '7 s' FROM runs") // the rows are watched after five
+	r.awaitThat(t, "the job that watches waits for a connection", isInjected.Load)
+	execute(t, db, "DELETE FROM runs")
+	await(t, db, "SELECT count(*) > 3 FROM runs")
 }
 
 type acquireHook struct {

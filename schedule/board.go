@@ -14,7 +14,6 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/guardtx"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -125,7 +124,7 @@ func (b *board) search(term context.Context, j *Job, conn *pgxpool.Conn) error {
 	if !exists && time.Since(b.vanished) < 2*interval(term) { // a restore may be about to create it
 		return nil
 	} else if !exists && mayCreate {
-		if _, err := conn.Exec(term, strings.Replace(AttemptsSQL, jobtable.Attempts, table, 1)); err != nil {
+		if err := j.createTable(term, conn, AttemptsSQL, jobtable.Attempts, table); err != nil {
 			problem = err // or another election was quicker
 		}
 		if err := find(); err != nil {
@@ -150,6 +149,9 @@ func (b *board) doWithoutAttempts(term context.Context, j *Job, cause error) {
 	b.warning.Do(func() {
 		table := j.attemptsTable()
 		hint := fmt.Sprintf("run schedule.AttemptsSQL, and GRANT SELECT, INSERT, UPDATE ON %s TO %s", table, j.role)
+		if isRowSecurity(cause) {
+			hint = "the table has row security, so " + j.role + " needs a policy for all its rows"
+		}
 		j.runner.Logger.WarnContext(term, "background jobs cannot be paused, and record no attempts",
 			slog.String("table", table), slog.Any("error", cause), slog.String("hint", hint))
 	})
@@ -157,26 +159,24 @@ func (b *board) doWithoutAttempts(term context.Context, j *Job, cause error) {
 
 // look returns a view that is younger than [viewEvery]. The first job that needs one reads it for all.
 func (b *board) look(term context.Context, j *Job) view {
-	ctx, cancel := context.WithTimeout(term, j.firstLimit(term))
-	defer cancel()
-	if !take(ctx, b.viewing) {
+	if !take(term, b.viewing) {
 		return view{began: time.Now()}
 	}
 	defer func() { <-b.viewing }()
 	if time.Since(b.latest.began) >= viewEvery(term) {
 		b.latest = view{began: time.Now()}
-		b.latest.rows = b.list(ctx, j)
+		// Each job meets an error itself when it reads its row.
+		_ = j.try(term, nil, j.firstLimit(term), unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
+			b.latest = view{began: time.Now()}
+			b.latest.rows = b.list(ctx, j, conn)
+			return nil
+		}))
 	}
 	return b.latest
 }
 
-// list returns nil after an error. Each job meets that itself when it reads its row.
-func (b *board) list(ctx context.Context, j *Job) map[string]sight {
-	conn, err := j.config.Pool.Acquire(ctx)
-	if err != nil {
-		return nil
-	}
-	defer guardtx.Release(j.config.Pool, conn, 0)
+// list returns nil after an error.
+func (b *board) list(ctx context.Context, j *Job, conn *pgxpool.Conn) map[string]sight {
 	attempts := noAttempts
 	if table := b.attempts.Load(); table != nil {
 		attempts = *table

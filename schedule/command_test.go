@@ -80,10 +80,13 @@ func TestCommandsStopAJobThatWaitsForItsTurn(t *testing.T) {
 		return nil
 	}))
 	awaitJob(t, db, "long", inState(jobtable.Running))
+	started := float64(time.Now().UnixMicro()) / 1e6
 	for _, name := range []string{"paused", "skipped"} {
 		job := r.job(t, name, record)
 		go func() { _ = job.Run(t.Context()) }()
-		r.awaitLog(t, "max_conns=2 loop="+name)
+		r.awaitThat(t, "the job has read that it is due", func() bool {
+			return r.metric("due_timestamp_seconds", name) < started
+		})
 	}
 	_, errPause := schedule.Pause(t.Context(), admin, schedule.Ref{Name: "paused"}, time.Hour)
 	_, errSkip := schedule.Skip(t.Context(), admin, schedule.Ref{Name: "skipped"})
@@ -95,5 +98,42 @@ func TestCommandsStopAJobThatWaitsForItsTurn(t *testing.T) {
 	await(t, db, "SELECT count(*) = 0 FROM runs")
 	if failures := r.logs.With("tick failed"); errPause != nil || errSkip != nil || len(failures) > 0 {
 		t.Error(errPause, errSkip, failures)
+	}
+}
+
+// S16: A run that an operator has added is late, so that a regular time has passed. That one gets a run of its own.
+func TestAddedRunReplacesNoRegularOne(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	execute(t, db, "UPDATE plexsphere_schedule SET next_due = date_trunc('year', now(), 'UTC') - interval '1 minute'")
+	newReplica(t, db.Pool(t), "", "@yearly").run(t, record).awaitIdle(t, db)
+	await(t, db, `SELECT count(*) = 2 AND max(due) = date_trunc('year', now(), 'UTC') AND max(missed) = 0
+		FROM runs, plexsphere_schedule`)
+}
+
+// S13: A paused job fails while the pool is full for longer than the limit of a statement. The failure is stored
+// afterwards, so Skip does not take the job for running.
+func TestFailureIsRecordedAfterAFullPool(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	pool, admin, job := db.Pool(t, maxConns(1)), db.Pool(t), schedule.Ref{Name: "invoices"}
+	r := newReplicaWith(t, leader.Config{Pool: admin, CheckInterval: 2 * time.Second}, pool, "@yearly")
+	r.Timeout = time.Second
+	requests := make(chan *pgxpool.Conn, 1)
+	r.run(t, func(context.Context, time.Time) error {
+		_, errPause := schedule.Pause(t.Context(), admin, job, time.Hour)
+		request, err := pool.Acquire(t.Context())
+		requests <- request
+		return errors.Join(errPause, err, errors.New("broken"))
+	})
+	request := <-requests
+	defer request.Release()
+	r.awaitThat(t, "the limit has passed", func() bool { return pool.Stat().CanceledAcquireCount() > 0 })
+	request.Release()
+	awaitJob(t, db, "invoices", func(j jobtable.Job) bool { return j.Failures == 1 && !j.IsRunning })
+	if _, err := schedule.Skip(t.Context(), admin, job); err != nil {
+		t.Error(err)
 	}
 }

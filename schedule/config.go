@@ -40,8 +40,8 @@ type Config struct {
 	// Location is the time zone of Spec. Nil means UTC.
 	Location *time.Location
 
-	// Pool provides the connections, to the database of the leader's lock. Required. A job that waits holds none. Of
-	// the jobs of NewTx that share a pool, at most MaxConns-1 run at once, but at least one.
+	// Pool provides the connections, to the database of the leader's lock. Required. A job that waits holds none. Jobs
+	// of NewTx wait so that one connection stays free beside those that the service holds, but one may always run.
 	Pool *pgxpool.Pool
 
 	// Schema is the schema of the table. Empty means that the search_path decides when the job first needs it. Set it if
@@ -54,7 +54,7 @@ type Config struct {
 	// Leader decides which replica runs the job. Required. Usually a *leader.Elector.
 	Leader Leader
 
-	// Timeout ends the context of a run after this time. The wait for other jobs on the Pool does not count. Zero means no
+	// Timeout ends the context of a run after this time. The wait for its connection does not count. Zero means no
 	// limit. Set it if a healthy run takes more than 15 minutes, so that it is not reported as stalled.
 	Timeout time.Duration
 
@@ -65,8 +65,9 @@ type Config struct {
 	Registerer prometheus.Registerer
 }
 
-// NewTx returns a job whose work is a transaction. It commits exactly once for each due time that runs, together with
-// the move to the next due time. If work returns an error or panics, both are rolled back and tried again.
+// NewTx returns a job whose work is a transaction. It commits at most once for a due time, together with the move to
+// the next due time. If work returns an error or panics, both are rolled back and tried again. One run makes up for the
+// due times that it has missed, so let work do all that is outstanding.
 //
 // work need not commit. If it calls tx.Commit, that commits the run as in [leader.BeginFunc]. SQL that ends the
 // transaction, such as a script with COMMIT, is reported as a failure. A due time that has committed does not run

@@ -3,9 +3,9 @@
 // Most services use it through CronTx and Cron of package background. On its own, create a [Job] and call its Run on
 // every replica:
 //
-//   - [NewTx] is for work in the database. The job's writes and its next due time commit in one transaction, so each
-//     run commits exactly once. PostgreSQL refuses that commit if another replica has taken over.
-//   - [New] is for other work, such as a call to another service. It runs at least once for a due time.
+//   - [NewTx] is for work in the database. The job's writes and its next due time commit in one transaction, so it
+//     commits at most once for a due time. PostgreSQL refuses that commit if another replica has taken over.
+//   - [New] is for other work, such as a call to another service. It can run again for a due time.
 //
 // A table has one row for each job, with its next due time. The database's clock decides when a job is due. If several
 // due times pass during an outage, one run makes up for them.

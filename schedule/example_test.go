@@ -14,7 +14,8 @@ import (
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
-// This job writes one invoice each night, however many replicas run it. Package background does this wiring for you.
+// This job writes an invoice each night, for all the time since the last one. Package background does this wiring for
+// you.
 func Example() {
 	var (
 		ctx     context.Context // ends on SIGTERM
@@ -25,7 +26,7 @@ func Example() {
 		Name: "invoices", Spec: "0 3 * * *", Timeout: time.Hour,
 		Pool: pool, Leader: elector, Registerer: prometheus.DefaultRegisterer,
 	}, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-		_, err := tx.Exec(ctx, `INSERT INTO invoices (due) VALUES ($1)`, due)
+		_, err := tx.Exec(ctx, `INSERT INTO invoices (due, since, until) SELECT $1, max(until), now() FROM invoices`, due)
 		return err
 	})
 	if err == nil {

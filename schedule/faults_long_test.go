@@ -138,13 +138,13 @@ func keepOperating(t *testing.T, db *pgtest.DB) (stop func() []int) {
 	return stop
 }
 
-// buildEarlierReplica returns a replica of release 5bc919b, or one of today if git lacks that commit.
+// buildEarlierReplica returns a replica of release d6e2bae, or one of today if git lacks that commit.
 func buildEarlierReplica(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "earlier")
 	err := os.CopyFS(filepath.Dir(program), os.DirFS("testdata/earlier"))
 	if err == nil {
-		err = build.Release(t.Context(), "5bc919b", filepath.Dir(program), "main.go", program)
+		err = build.Release(t.Context(), "d6e2bae", filepath.Dir(program), "main.go", program)
 	}
 	if errors.Is(err, build.ErrNoCommit) {
 		t.Log("all replicas are of today:", err)

@@ -6,10 +6,14 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
-// hasRowSQL asks about all elections, because a standby does not know the key of its own.
-const hasRowSQL = `SELECT EXISTS (SELECT FROM %s WHERE name OPERATOR(pg_catalog.=) $1)`
+const (
+	hasRowSQL  = `SELECT EXISTS (SELECT FROM %s WHERE ` + isJob + `)`
+	hasNameSQL = `SELECT EXISTS (SELECT FROM %s WHERE name OPERATOR(pg_catalog.=) $1)`
+)
 
 // countFrom returns the time after which a job without a row is first due. now is the database's time.
 //
@@ -34,17 +38,18 @@ func (j *Job) watchForRow(ctx context.Context) {
 	}
 }
 
-// hasRow reports whether it could read a row with the job's name. It leaves errors for the leader to report.
+// hasRow reports whether it could read the job's row. It leaves errors for the leader to report. With a Leader that
+// does not tell its key, such as a fake one, the row of any election counts.
 func (j *Job) hasRow(ctx context.Context) (found bool) {
-	const limit = 10 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	_ = j.config.Pool.AcquireFunc(ctx, func(conn *pgxpool.Conn) error {
+	_ = j.try(ctx, nil, 10*time.Second, unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
 		var table string
 		if err := conn.QueryRow(ctx, findSQL, j.wantedTable()).Scan(nil, &table); err != nil || table == "" {
 			return err
 		}
-		return conn.QueryRow(ctx, fmt.Sprintf(hasRowSQL, table), j.config.Name).Scan(&found)
-	})
+		if elector, ok := j.config.Leader.(interface{ Key() lockkey.Key }); ok {
+			return conn.QueryRow(ctx, fmt.Sprintf(hasRowSQL, table), elector.Key().String(), j.config.Name).Scan(&found)
+		}
+		return conn.QueryRow(ctx, fmt.Sprintf(hasNameSQL, table), j.config.Name).Scan(&found)
+	}))
 	return found
 }

@@ -155,3 +155,29 @@ func TestVanishedRowKeepsTheDueTimeThatWasAwaited(t *testing.T) {
 	execute(t, db, "CREATE TABLE gone AS WITH gone AS (DELETE FROM plexsphere_schedule RETURNING next_due) TABLE gone")
 	await(t, db, "SELECT count(*) = 1 FROM runs JOIN gone ON due = next_due")
 }
+
+// S4: After a small step back of the clock, a frequent job waits only for its stored due time.
+func TestSmallClockStepDelaysAJobBriefly(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	addDue(t, db, "@every 100ms", "invoices")
+	execute(t, db, "UPDATE plexsphere_schedule SET next_due = date_trunc('second', now()) + interval '3s'")
+	newReplica(t, db.Pool(t), "", "@every 100ms").run(t, record)
+	await(t, db, "SELECT count(*) > 0 FROM runs")
+}
+
+// S11: Another election has a job of the same name. A standby does not take that row for its own, so its new job runs
+// for the due times that pass before it leads.
+func TestRowOfAnotherElectionDoesNotCount(t *testing.T) {
+	t.Parallel()
+	db, spec := database(t), "@every 100ms"
+	addDue(t, db, spec, "invoices")
+	old := newReplica(t, db.Pool(t), "billing", spec).start(t)
+	old.awaitLog(t, "lock acquired")
+	pool := db.Pool(t)
+	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), Election: "billing", CheckInterval: time.Second}, pool, spec)
+	r.run(t, record).awaitThat(t, "a look", func() bool { return pool.Stat().AcquireCount() > 0 })
+	led := awaitTime(t, db, time.Now().Add(300*time.Millisecond))
+	old.stop()
+	await(t, db, "SELECT min(due) < "+led+" FROM runs")
+}

@@ -39,7 +39,7 @@ type Job struct {
 	board     *board    // of this term; nil until the table was found
 	seen      sight     // at the last reading; zero if that has failed
 	ended     time.Time // when the last attempt began that this replica has seen end
-	served    time.Time // when the last interrupted attempt began after which the job has paused
+	warned    time.Time // when the last interrupted attempt began that the log has named
 	failures  failures  // as far as this term knows
 	done      time.Time // the due time for which outside has last succeeded
 	doneAt    time.Time // when that run began
@@ -64,7 +64,7 @@ func (j *Job) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	defer func() { stop(); watching.Wait() }()
-	watching.Go(func() { j.watchForRow(ctx) })
+	watching.Go(func() { j.watchForRow(j.runner.Named(ctx)) })
 	for {
 		term, cancel, err := j.config.Leader.Wait(ctx)
 		if err != nil {
@@ -133,15 +133,15 @@ func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
 		return j.start(term, r, now)
 	case isTooFar:
 		j.runner.NotDue()
-		return lookEvery, true
+		return min(r.due.Sub(now), lookEvery), true
 	case exists && j.hasSpec(r):
 		j.runner.NotDue()
 		return r.due.Sub(now), true
 	case err == nil:
-		err = j.write(term, r, j.plan(r, now), nil)
+		err = j.write(term, nil, r, j.plan(r, now), nil)
 	}
 	if err != nil && term.Err() == nil {
-		j.runner.End(term, time.Since(begin), false, false, err)
+		j.runner.End(term, time.Since(begin), false, false, j.withRepair(term, err))
 	}
 	return 0, err == nil
 }

@@ -165,6 +165,8 @@ func (o *operation) repair(verb string, err error) string {
 		return ": run schedule.AttemptsSQL in the schema of the jobs, and grant the service's role SELECT, INSERT and UPDATE"
 	case code(err) == codeLockTimeout:
 		return ": another session, such as a migration, has locked the table or the row: try again when it has ended"
+	case isRowSecurity(err):
+		return ": the table has row security: use a role with a policy for all its rows"
 	case code(err) != codeNoRight || o.tables.DueTimes == "":
 		return ""
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/guardtx"
+	"github.com/plexsphere/leader-exporter/internal/room"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -17,17 +17,50 @@ import (
 // maxPatience is the longest time that a job waits for one answer about its row.
 const maxPatience = time.Minute
 
-var errNoAnswer = errors.New("no free connection, or no answer from the database")
+// exchange sends statements on conn, and releases it. Its context ends when the timer fires.
+type exchange func(ctx context.Context, conn *room.Conn, limit *time.Timer) error
 
-// patiently repeats an attempt that ends with errNoAnswer, each time with twice the limit. A lost connection looks like
-// a slow database or a full pool. So a short limit gets rid of the first, and only the longest one is a failure.
-func (j *Job) patiently(term context.Context, attempt func(limit time.Duration) error) error {
+// patiently repeats an exchange that gets no answer, each time with twice the limit. A lost connection looks like a
+// slow database. So a short limit gets rid of the first, and only the longest one is a failure.
+func (j *Job) patiently(term context.Context, place *room.Place, send exchange) error {
 	for limit := j.firstLimit(term); limit < maxPatience; limit *= 2 {
-		if err := attempt(limit); !errors.Is(err, errNoAnswer) || term.Err() != nil {
+		if err := j.try(term, place, limit, send); !errors.Is(err, room.ErrNoAnswer) || term.Err() != nil {
 			return err
 		}
 	}
-	return attempt(maxPatience)
+	return j.try(term, place, maxPatience, send)
+}
+
+// try is the only way in which a job gets a connection. Without a place, it waits for that of a record. The limit
+// begins when the connection is there, because pgx closes one whose context ends during a statement.
+func (j *Job) try(term context.Context, place *room.Place, limit time.Duration, send exchange) (err error) {
+	if place == nil {
+		if place, err = room.Enter(term, j.config.Pool, room.Record); err != nil {
+			return err
+		}
+		defer place.Leave()
+	}
+	conn, err := place.AcquireWithin(term, limit)
+	if err != nil {
+		termctx.From(term).NoteFailure()
+		return fmt.Errorf("schedule: get a connection: %w", err)
+	}
+	ctx, cancel := context.WithCancelCause(term)
+	defer cancel(nil)
+	timer := time.AfterFunc(limit, func() { cancel(room.ErrNoAnswer) })
+	defer timer.Stop()
+	if err = send(ctx, conn, timer); err != nil && errors.Is(context.Cause(ctx), room.ErrNoAnswer) {
+		return fmt.Errorf("%w: %w", err, room.ErrNoAnswer)
+	}
+	return err
+}
+
+// unguarded returns an exchange whose statements need no guard.
+func unguarded(use func(context.Context, *pgxpool.Conn) error) exchange {
+	return func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
+		defer conn.Release(0)
+		return use(ctx, conn.Conn)
+	}
 }
 
 // firstLimit is how long a job waits for an answer at first.
@@ -37,31 +70,6 @@ func (j *Job) firstLimit(term context.Context) time.Duration {
 		limit = min(limit, j.config.Timeout)
 	}
 	return max(limit, time.Second)
-}
-
-// withConn patiently calls use with a connection of the pool. It logs a long wait for that.
-func (j *Job) withConn(term context.Context, use func(context.Context, *pgxpool.Conn) error) error {
-	warning := guardtx.WarnOfWait(term, termctx.From(term), j.config.Pool)
-	defer warning.Stop()
-	return j.patiently(term, func(limit time.Duration) error {
-		ctx, cancel := context.WithTimeoutCause(term, limit, errNoAnswer)
-		defer cancel()
-		conn, err := j.config.Pool.Acquire(ctx)
-		if err != nil {
-			return unanswered(ctx, j.explain("read", err))
-		}
-		warning.Stop()
-		defer guardtx.Release(j.config.Pool, conn, 0)
-		return unanswered(ctx, use(ctx, conn))
-	})
-}
-
-// unanswered adds errNoAnswer to an error if that has ended ctx.
-func unanswered(ctx context.Context, err error) error {
-	if err != nil && errors.Is(context.Cause(ctx), errNoAnswer) {
-		return fmt.Errorf("%w: %w", err, errNoAnswer)
-	}
-	return err
 }
 
 // interval returns the elector's check interval. A fake elector has none.

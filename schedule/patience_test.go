@@ -3,6 +3,7 @@ package schedule_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/schedule"
 )
 
 // losable is a connection that drops everything, from a statement with the text on. It takes the text away, so
@@ -134,5 +136,54 @@ func TestJobWaitsForAFullPool(t *testing.T) {
 	r.awaitThat(t, "a run", func() bool { return r.metric("ticks_total", "ok") > 0 })
 	if strings.Contains(logs.String(), "tick failed") {
 		t.Error(logs.String())
+	}
+}
+
+// S9: The wait for the pool is not part of the Timeout of a job's transaction.
+func TestTimeoutBeginsWithTheFunction(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	pool := db.Pool(t, func(c *pgxpool.Config) {
+		c.ConnConfig.Tracer = &acquireHook{hook: func(context.Context) { time.Sleep(300 * time.Millisecond) }}
+	})
+	r, left := newReplicaWith(t, leader.Config{Pool: db.Pool(t)}, pool, "@yearly"), make(chan time.Duration, 1)
+	r.Timeout = time.Hour
+	r.run(t, func(ctx context.Context, _ pgx.Tx, _ time.Time) error {
+		deadline, _ := ctx.Deadline()
+		var began time.Time
+		err := db.Connect(t).QueryRow(ctx, `SELECT xact_start FROM pg_stat_activity
+			WHERE datname = current_database() AND state = 'idle in transaction'`).Scan(&began)
+		left <- deadline.Sub(began)
+		return err
+	})
+	if got := <-left; got < time.Hour {
+		t.Errorf("the context ends %v after the transaction began", got)
+	}
+}
+
+// S10: Jobs that queue for longer than the limit of a statement close no connection, and log one line.
+func TestJobsThatQueueKeepTheConnections(t *testing.T) {
+	t.Parallel()
+	const jobs = 100
+	db := database(t)
+	names := make([]string, jobs)
+	for i := range names {
+		names[i] = fmt.Sprint("job", i)
+	}
+	store(t, db, names...)
+	execute(t, db, `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql
+			AS 'BEGIN PERFORM pg_sleep(0.17); RETURN NEW; END';
+		CREATE TRIGGER slow BEFORE INSERT ON plexsphere_schedule_attempts FOR EACH ROW EXECUTE FUNCTION slow()`)
+	pool := db.Pool(t, maxConns(4))
+	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), CheckInterval: 2 * time.Second}, pool, "@yearly")
+	var all []*schedule.Job
+	for _, name := range names {
+		all = append(all, r.job(t, name, func(context.Context, time.Time) error { return nil }))
+	}
+	r.start(t, all...)
+	await(t, db, "SELECT every(last_due IS NOT NULL) FROM plexsphere_schedule")
+	if opened, lines := pool.Stat().NewConnsCount(), r.logs.With("for a connection"); opened > 4 || len(lines) != 1 {
+		t.Errorf("%d connections were opened; %d warnings", opened, len(lines))
 	}
 }

@@ -9,8 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/plexsphere/leader-exporter/internal/guardtx"
-	"github.com/plexsphere/leader-exporter/internal/termctx"
+	"github.com/plexsphere/leader-exporter/internal/room"
 )
 
 // start runs a job that is due, unless something holds it back. It returns how long to wait, or false after a failure.
@@ -26,7 +25,7 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 		return r.attempt.pausedUntil.Sub(now), true
 	}
 	j.runner.SetFailures(j.failures.count)
-	if wait := j.holdBack(term, r.attempt); wait > 0 {
+	if wait := j.holdBack(term, r.attempt, now); wait > 0 {
 		return wait, true
 	}
 	// The job waits for its turns outside of Do, so that a drain does not wait for it.
@@ -38,20 +37,22 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 		}
 		defer release()
 	}
+	var place *room.Place // of the job's transaction, and of the record that precedes it
 	if j.inside != nil {
-		release, err := guardtx.TakePlace(term, termctx.From(term), j.config.Pool)
-		if err != nil {
+		var err error
+		if place, err = room.Enter(term, j.config.Pool, room.Work); err != nil {
 			return 0, false
 		}
-		defer release()
+		defer place.Leave()
 	}
 	_, _ = j.config.Leader.Do(term, func(term context.Context) error { // so that a drain waits for it
-		began, err := j.beginAttempt(term, r)
+		began, err := j.beginAttempt(term, place, r)
 		switch {
 		case err == nil:
-			err = j.run(term, r, now.Add(time.Since(begin)))
-			j.endAttempt(term, r.attempt.table, began, err)
-		case errors.Is(err, errChanged): // by a command, which the next reading shows
+			end := j.watchAttempt(term, place, r.attempt.table, began)
+			err = j.run(term, place, r, now.Add(time.Since(begin)))
+			end(err)
+		case errors.Is(err, errChanged): // by a command or by the last leader, which the next reading shows
 			wait, err = j.backoff(0), nil
 		case term.Err() == nil:
 			j.runner.End(term, time.Since(begin), false, false, err)
@@ -79,14 +80,18 @@ func takeTurnOfInterrupted(term context.Context, interruptions int) (release fun
 	return func() { timer.Stop(); pass() }, true
 }
 
-// holdBack returns how long a job that is due must still wait after repeated interruptions.
-func (j *Job) holdBack(term context.Context, a attempt) (wait time.Duration) {
-	const longestDoubling = 8
-	if a.mayCrash() && !a.began.Equal(j.served) {
-		for range min(a.interruptions-1, longestDoubling) {
-			wait = j.backoff(wait)
-		}
-		j.served = a.began
+// holdBack returns how long a job that may crash its process must still wait. The wait counts from the stored attempt,
+// so that no new leader begins it anew. A later command ends it.
+func (j *Job) holdBack(term context.Context, a attempt, now time.Time) (wait time.Duration) {
+	const longest, mostGrowths = time.Hour, 6 // jobtable relies on the hour
+	if !a.mayCrash() {
+		return 0
+	}
+	if a.commanded.Before(a.began) && !a.began.After(now) { // a clock that was ahead must not stop the job
+		wait = max(a.began.Add(min(time.Second<<(2*min(a.interruptions-2, mostGrowths)), longest)).Sub(now), 0)
+	}
+	if !a.began.Equal(j.warned) {
+		j.warned = a.began
 		j.runner.Logger.WarnContext(term, "background job keeps being interrupted, so it may crash its process",
 			slog.String("loop", j.config.Name), slog.Int("times", a.interruptions), slog.String("replica", a.replica),
 			slog.Duration("retry_in", wait))
@@ -94,8 +99,9 @@ func (j *Job) holdBack(term context.Context, a attempt) (wait time.Duration) {
 	return wait
 }
 
-// run runs the job for the due time of the row. The run makes up for all later ones until now.
-func (j *Job) run(term context.Context, r row, now time.Time) (err error) {
+// run runs the job for the due time of the row. The run makes up for all later ones until now, unless its due time
+// is not of the spec: a run that an operator has added replaces no regular one.
+func (j *Job) run(term context.Context, place *room.Place, r row, now time.Time) (err error) {
 	begin, due, panicked := time.Now(), r.due.In(j.config.Location), false
 	j.planned = time.Time{}
 	if due.Equal(j.done) { // only the record of the work is missing
@@ -103,15 +109,21 @@ func (j *Job) run(term context.Context, r row, now time.Time) (err error) {
 	}
 	next := r
 	next.lastDue, next.lastSuccess = due, now
-	next = j.plan(next, now)
-	next.missed += j.calendarOf(r).Count(due, now)
+	covered := now
+	if j.hasSpec(r) && !j.calendar.Next(due.Add(-time.Microsecond)).Equal(due) {
+		covered = due
+	}
+	next = j.plan(next, covered)
+	next.missed += j.calendarOf(r).Count(due, covered)
 	if j.inside != nil {
-		panicked, err = j.runner.Call(term, func(ctx context.Context) error {
-			return j.write(ctx, r, next, func(tx pgx.Tx) error { return j.inside(ctx, tx, due) })
+		err = j.write(term, place, r, next, func(tx pgx.Tx) (err error) {
+			panicked, err = j.runner.Call(term, func(ctx context.Context) error { return j.runInside(ctx, tx, due) })
+			return err
 		})
 	} else if panicked, err = j.runOutside(term, r, due, now); err == nil {
-		err = j.write(term, r, next, nil)
+		err = j.write(term, nil, r, next, nil)
 	}
+	err = j.withRepair(term, err)
 	j.runner.End(term, time.Since(begin), panicked, err != nil && term.Err() != nil, err)
 	if err != nil {
 		return err
@@ -125,13 +137,24 @@ func (j *Job) run(term context.Context, r row, now time.Time) (err error) {
 	return nil
 }
 
+// runInside calls the function of NewTx. It also commits, so that the Timeout covers deferred constraints.
+func (j *Job) runInside(ctx context.Context, tx pgx.Tx, due time.Time) error {
+	if err := j.inside(ctx, tx, due); err != nil {
+		return err
+	}
+	if err := tx.Commit(ctx); !errors.Is(err, pgx.ErrTxClosed) { // else the function has ended the transaction
+		return err
+	}
+	return nil
+}
+
 // runOutside calls the function of New. It first writes the row as it is, which proves that the replica still leads,
 // that the time is still due, and that the role can record the result.
 func (j *Job) runOutside(term context.Context, r row, due, now time.Time) (panicked bool, err error) {
 	if due.Equal(j.done) {
 		return false, nil
 	}
-	if err := j.write(term, r, r, nil); err != nil {
+	if err := j.write(term, nil, r, r, nil); err != nil {
 		return false, err
 	}
 	if panicked, err = j.runner.Call(term, func(ctx context.Context) error { return j.outside(ctx, due) }); err == nil {

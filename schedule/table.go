@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -13,9 +14,10 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/plexsphere/leader-exporter/internal/guardtx"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/internal/room"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
-	"github.com/plexsphere/leader-exporter/leader"
 )
 
 // TableSQL creates the table of due times. The first job that finds no table runs it. Run it in a migration if the role
@@ -63,10 +65,10 @@ type row struct {
 
 // read returns the job's row and the database's time. It creates the table if there is none.
 func (j *Job) read(term context.Context) (r row, now time.Time, err error) {
-	err = j.withConn(term, func(ctx context.Context, conn *pgxpool.Conn) (err error) {
+	err = j.patiently(term, nil, unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
 		r, now, err = j.readOn(ctx, conn)
 		return err
-	})
+	}))
 	return r, now, err
 }
 
@@ -116,16 +118,28 @@ func (j *Job) findTable(term context.Context, conn *pgxpool.Conn) error {
 		if time.Since(j.vanished) < 2*interval(term) {
 			return fmt.Errorf("schedule: table %s has vanished: the job creates it unless a restore does so soon", name)
 		}
-		_, errCreate := conn.Exec(term, strings.Replace(TableSQL, tableName, name, 1)) // another job may be quicker
+		errCreate := j.createTable(term, conn, TableSQL, tableName, name) // another job may be quicker
 		if err = find(); err == nil && j.table == "" {
-			return fmt.Errorf("schedule: create table %s: %w: run schedule.TableSQL as a role that may, and let %s use "+
-				"its schema", name, cmp.Or(errCreate, errors.New("the search_path has changed")), j.role)
+			return fmt.Errorf("schedule: create table %s: %w: run schedule.TableSQL and schedule.AttemptsSQL as a role that "+
+				"may, and grant %s USAGE on their schema and SELECT, INSERT, UPDATE on both tables",
+				name, cmp.Or(errCreate, errors.New("the search_path has changed")), j.role)
 		}
 	}
 	if err == nil {
 		j.vanished = time.Time{}
 	}
 	return j.explain("find", err)
+}
+
+// createTable runs the statement for the table of that name. It logs that, because a tool that has dropped the table
+// has also dropped the due times or the pauses. It fails if the table exists, so that only its creator logs.
+func (j *Job) createTable(term context.Context, conn *pgxpool.Conn, statement, plainName, name string) error {
+	_, err := conn.Exec(term, strings.Replace(statement, "IF NOT EXISTS "+plainName, name, 1))
+	if err == nil {
+		j.runner.Logger.InfoContext(term, "background jobs have created a table", slog.String("table", name),
+			slog.String("hint", "if it existed before, its due times or pauses are lost"))
+	}
+	return err
 }
 
 // wantedTable returns the table's name for the search_path to resolve.
@@ -138,14 +152,11 @@ func (j *Job) wantedTable() string {
 
 // write replaces the row, but only if it still has the due time that was read. Then it runs work, if there is any, in
 // the same guarded transaction. The row comes first, so that work which commits by itself is not repeated for ever.
-func (j *Job) write(term context.Context, read, r row, work func(pgx.Tx) error) error {
+func (j *Job) write(term context.Context, place *room.Place, read, r row, work func(pgx.Tx) error) (result error) {
 	var written time.Time // the due time that the row has if an earlier attempt has committed without an answer
-	return j.patiently(term, func(limit time.Duration) error {
-		ctx, cancel := context.WithCancelCause(term)
-		defer cancel(nil)
-		timer := time.AfterFunc(limit, func() { cancel(errNoAnswer) })
-		defer timer.Stop()
-		err := leader.BeginTxFunc(ctx, j.config.Pool, pgx.TxOptions{IsoLevel: j.config.IsoLevel}, func(tx pgx.Tx) error {
+	err := j.patiently(term, place, func(ctx context.Context, conn *room.Conn, limit *time.Timer) error {
+		hasWorked := false
+		err := guardtx.RunOn(ctx, conn, pgx.TxOptions{IsoLevel: j.config.IsoLevel}, func(tx pgx.Tx) error {
 			switch tag, err := tx.Exec(ctx, fmt.Sprintf(writeSQL, j.table), termctx.From(term).Election, j.config.Name,
 				r.spec, r.zone, r.due, nullable(r.lastDue), nullable(r.lastSuccess), r.missed, nullable(read.due),
 				nullable(written)); {
@@ -156,14 +167,19 @@ func (j *Job) write(term context.Context, read, r row, work func(pgx.Tx) error) 
 			case work == nil:
 				written = r.due
 				return nil
-			case !timer.Stop(): // the limit must neither end the work nor repeat it
-				return errNoAnswer
-			default:
-				return work(tx)
+			case !limit.Stop(): // the limit must neither end the work nor repeat it
+				return room.ErrNoAnswer
 			}
+			hasWorked = true
+			defer limit.Reset(j.firstLimit(term)) // for the rollback
+			return work(tx)
 		})
-		return unanswered(ctx, err)
+		if hasWorked {
+			result, err = err, nil
+		}
+		return err
 	})
+	return cmp.Or(err, result)
 }
 
 func nullable(t time.Time) pgtype.Timestamptz { return pgtype.Timestamptz{Time: t, Valid: !t.IsZero()} }
@@ -186,9 +202,8 @@ func (j *Job) explain(verb string, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case code(err) == codeNoRight && j.table != "":
-		return fmt.Errorf("schedule: %s due time: %w: the role needs GRANT SELECT, INSERT, UPDATE ON %s TO %s",
-			verb, err, j.table, j.role)
+	case code(err) == codeNoRight:
+		return fmt.Errorf("schedule: %s due time: %w", verb, refusedError{err})
 	case code(err) == codeNoKey:
 		return fmt.Errorf("schedule: %s due time: %w: the table has no primary key: unless a restore is about to add it, "+
 			"run "+addKeySQL, verb, err, j.table)

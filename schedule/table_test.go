@@ -4,11 +4,13 @@ import (
 	"context"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -104,5 +106,36 @@ func TestSerializableJobsDoNotAbortEachOther(t *testing.T) {
 	await(t, db, "SELECT count(*) > 4 FROM runs")
 	if failures := r.logs.With("tick failed"); failures != nil {
 		t.Error(failures)
+	}
+}
+
+// S7: Each table that the jobs create is logged once.
+func TestCreatedTablesAreLogged(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	r := newReplica(t, db.Pool(t), "", "@every 20ms")
+	r.start(t, r.job(t, "a", record), r.job(t, "b", record), r.job(t, "c", record))
+	await(t, db, "SELECT count(last_due) = 3 FROM plexsphere_schedule")
+	if lines := r.logs.With("have created a table"); len(lines) != 2 {
+		t.Errorf("%q", lines)
+	}
+}
+
+// S7: One error names all rights that are missing. Under row security it names that, and no right that the role has.
+func TestOneHintNamesAllMissingRights(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, "CREATE SCHEMA jobs; SET LOCAL search_path = jobs; "+schedule.TableSQL+"; "+schedule.AttemptsSQL+
+		"; CREATE USER "+db.Name)
+	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms")
+	r.Schema = "jobs"
+	r.run(t, func(context.Context, time.Time) error { return nil }).awaitLog(t, "the role needs ")
+	_, grants, _ := strings.Cut(r.logs.With("the role needs ")[0], "the role needs ")
+	execute(t, db, grants)
+	await(t, db, "SELECT count(ended) = 1 FROM jobs.plexsphere_schedule_attempts")
+	execute(t, db, "ALTER TABLE jobs.plexsphere_schedule ENABLE ROW LEVEL SECURITY")
+	r.awaitLog(t, "jobs.plexsphere_schedule has row security")
+	if line := r.logs.With("has row security")[0]; strings.Contains(line, "GRANT") {
+		t.Error(line)
 	}
 }

@@ -1,10 +1,8 @@
 package guardtx
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -13,25 +11,13 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/safesql"
-	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
 // Pool is a [pgxpool.Pool], or a type that embeds one.
 type Pool interface {
 	AcquireFunc(ctx context.Context, fn func(*pgxpool.Conn) error) error
 	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
-	Config() *pgxpool.Config
 	Stat() *pgxpool.Stat
-}
-
-// WarnOfWait logs that work waits for a connection, unless the timer is stopped within a check interval.
-func WarnOfWait(ctx context.Context, t *termctx.Term, pool Pool) *time.Timer {
-	patience := cmp.Or(t.Interval, 5*time.Second) // a fake elector has no interval
-	return time.AfterFunc(patience, func() {
-		stat := pool.Stat()
-		t.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection", slog.Duration("after", patience),
-			slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
-	})
 }
 
 func isConnection(db Beginner) bool {
@@ -102,8 +88,8 @@ func (x *transaction) giveBack(end string) {
 	const attempts = 5 // other connections may be lost too
 	pool, _ := x.db.(Pool)
 	conn, grace := x.lent, x.term.Grace()
-	if conn != nil && !conn.Conn().IsClosed() {
-		conn.Release()
+	if conn != nil && !conn.Conn.Conn().IsClosed() {
+		conn.Release(0)
 		conn = nil
 	}
 	if conn == nil && end == "" {
@@ -111,7 +97,7 @@ func (x *transaction) giveBack(end string) {
 	}
 	go func() {
 		if conn != nil {
-			Release(pool, conn, grace)
+			conn.Release(grace)
 		}
 		for i := 0; i < attempts && end != ""; i++ {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(x.ctx), grace<<i)
@@ -124,16 +110,6 @@ func (x *transaction) giveBack(end string) {
 			cancel()
 		}
 	}()
-}
-
-// Release returns the connection to its pool. If pgx has given it up and the server does not answer, it would keep its
-// place there for 15 seconds. So Release takes it out after grace.
-func Release(pool Pool, conn *pgxpool.Conn, grace time.Duration) {
-	if !conn.Conn().IsClosed() || closesWithin(conn.Conn().PgConn().CleanupDone(), grace) {
-		conn.Release()
-	} else if taken, beforeClose := conn.Hijack(), pool.Config().BeforeClose; beforeClose != nil {
-		beforeClose(taken)
-	}
 }
 
 // staysReadOnly reports whether err says that conn cannot write, and did so more than patience ago. A new connection

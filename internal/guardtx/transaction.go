@@ -11,6 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/plexsphere/leader-exporter/internal/catch"
+	"github.com/plexsphere/leader-exporter/internal/room"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
@@ -29,7 +31,7 @@ type transaction struct {
 	ctx  context.Context //nolint:containedctx // some methods of pgx.Tx get none
 	term *termctx.Term
 	db   Beginner
-	lent *pgxpool.Conn // if db is a pgxpool.Pool
+	lent *room.Conn // if db is a pgxpool.Pool
 
 	pid         uint32 // as the connection was told; a pooler invents it
 	identity    string // the answer of the mark
@@ -42,21 +44,41 @@ type transaction struct {
 // Run is leader.BeginTxFunc.
 func Run(ctx context.Context, db Beginner, options pgx.TxOptions, fn func(pgx.Tx) error) error {
 	x := &transaction{ctx: ctx, term: termctx.From(ctx), db: db}
-	var err error
-	switch _, isPool := db.(*pgxpool.Pool); {
+	switch pool, isPool := db.(*pgxpool.Pool); {
 	case x.term == nil:
 		return termctx.ErrNoTerm
-	case x.term.Guard == "" && !isPool && !isConnection(db): // a fake elector, perhaps with a fake db
-		err = pgx.BeginTxFunc(ctx, db, options, func(tx pgx.Tx) error { return cmp.Or(fn(tx), context.Cause(ctx)) })
-	default:
-		err = x.run(options, fn)
+	case isPool: // the connection is borrowed here, so that it is still ours after the commit or the rollback
+		place, leave, err := room.EnterIfWork(ctx, pool)
+		if err != nil {
+			return x.explain(err)
+		}
+		defer leave()
+		if x.lent, err = room.Acquire(ctx, pool, place); err != nil {
+			x.term.NoteFailure()
+			return x.explain(err)
+		}
+	case x.term.Guard == "" && !isConnection(db): // a fake elector, perhaps with a fake db
+		return x.explain(pgx.BeginTxFunc(ctx, db, options, func(tx pgx.Tx) error {
+			return cmp.Or(catch.Readable(fn(tx)), context.Cause(ctx))
+		}))
 	}
+	return x.explain(x.run(options, fn))
+}
+
+// RunOn is [Run] on a connection that is already borrowed, which it releases. ctx must belong to a term.
+func RunOn(ctx context.Context, conn *room.Conn, options pgx.TxOptions, fn func(pgx.Tx) error) error {
+	x := &transaction{ctx: ctx, term: termctx.From(ctx), db: conn.Pool, lent: conn}
+	return x.explain(x.run(options, fn))
+}
+
+// explain adds to err what has become of the transaction or of its term.
+func (x *transaction) explain(err error) error {
 	switch {
 	case err == nil || errors.Is(err, ErrCommitUnknown) || errors.Is(err, ErrLeadershipLost):
 		return err
 	case x.isCommitted:
 		return fmt.Errorf("leader: the transaction has committed, but then: %w", err)
-	case errors.Is(context.Cause(ctx), ErrLeadershipLost): // pgx and fn report the end of ctx without its cause
+	case errors.Is(context.Cause(x.ctx), ErrLeadershipLost): // pgx and fn report the end of ctx without its cause
 		return fmt.Errorf("%w: %w", ErrLeadershipLost, err)
 	default:
 		return err
@@ -64,17 +86,12 @@ func Run(ctx context.Context, db Beginner, options pgx.TxOptions, fn func(pgx.Tx
 }
 
 func (x *transaction) run(options pgx.TxOptions, fn func(pgx.Tx) error) (err error) {
-	leave, err := x.enterRoom()
-	if err != nil {
-		return err
-	}
-	defer leave()
 	defer func() { err = x.cleanUp(err) }()
 	if err := x.begin(options); err != nil {
 		x.term.NoteFailure()
 		return err
 	}
-	if err = fn(x); err == nil && !x.isCommitted {
+	if err = catch.Readable(fn(x)); err == nil && !x.isCommitted {
 		err = x.Commit(x.ctx)
 	}
 	if x.failure != nil && !errors.Is(err, x.failure) { // it is the cause of what fn has seen, or fn has ignored it
@@ -83,18 +100,13 @@ func (x *transaction) run(options pgx.TxOptions, fn func(pgx.Tx) error) (err err
 	return err
 }
 
-// begin borrows the connection of a pool itself, so that it is still ours after the commit or the rollback.
-func (x *transaction) begin(options pgx.TxOptions) (err error) {
+func (x *transaction) begin(options pgx.TxOptions) error {
 	x.isMarked, x.isWorking = x.term.Mark == "", x.term.Mark == ""
 	db := x.db
-	if pool, ok := db.(Pool); ok {
-		defer WarnOfWait(x.ctx, x.term, pool).Stop()
-	}
-	if pool, ok := db.(*pgxpool.Pool); ok {
-		if x.lent, err = pool.Acquire(x.ctx); err != nil {
-			return err
-		}
+	if x.lent != nil {
 		db = x.lent
+	} else if wrapped, ok := db.(Pool); ok {
+		defer room.WarnOfWait(x.ctx, wrapped).Stop()
 	}
 	tx, err := db.BeginTx(x.ctx, options)
 	if err != nil {

@@ -34,3 +34,48 @@ func (t Tables) GrantsForAttempts(ctx context.Context, conn *pgconn.PgConn) (tab
 	}
 	return table, grants, nil
 }
+
+// rightsSQL has a row for each table of jobs, with what the role lacks to run them.
+const rightsSQL = `SELECT nspname, quote_ident(nspname), relname, quote_ident(current_user),
+	has_schema_privilege(n.oid, 'USAGE'), has_schema_privilege(n.oid, 'CREATE'), row_security_active(c.oid),
+	has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT')
+		AND has_table_privilege(c.oid, 'UPDATE')
+	FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace
+	WHERE relname IN ('` + DueTimes + `', '` + Attempts + `') AND relkind = 'r' ORDER BY relname LIMIT 10000`
+
+// RepairForJobs says all that the connection's role lacks to run jobs, or returns nothing. It is about the tables in
+// the schema of that name, or in the schema of the quoted table of due times.
+func RepairForJobs(ctx context.Context, conn *pgconn.PgConn, schema, dueTimes string) (string, error) {
+	result, err := safesql.Query(ctx, conn, rightsSQL)
+	if err != nil {
+		return "", err
+	}
+	var steps, grants []string
+	var lacksAttempts string
+	for _, row := range result.Rows {
+		if len(row) != 8 || string(row[0]) != schema && string(row[1])+"."+DueTimes != dueTimes {
+			continue
+		}
+		table, role := string(row[1])+"."+string(row[2]), string(row[3])
+		hasUsage, mayCreate, hidesRows, mayWrite := row[4][0] == 't', row[5][0] == 't', row[6][0] == 't', row[7][0] == 't'
+		if lacksAttempts = ""; string(row[2]) == DueTimes && !mayCreate { // unless the row of the second table follows
+			lacksAttempts = "run schedule.AttemptsSQL, and grant " + role + " SELECT, INSERT and UPDATE on that table"
+		}
+		if string(row[2]) == DueTimes && !hasUsage {
+			grants = append(grants, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", row[1], role))
+		}
+		if !mayWrite {
+			grants = append(grants, fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON %s TO %s", table, role))
+		}
+		if hidesRows {
+			steps = append(steps, fmt.Sprintf("%s has row security, so %s needs a policy for all its rows", table, role))
+		}
+	}
+	if lacksAttempts != "" {
+		steps = append(steps, lacksAttempts)
+	}
+	if len(grants) > 0 {
+		steps = append(steps, "the role needs "+strings.Join(grants, "; "))
+	}
+	return strings.Join(steps, "; "), nil
+}

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/catch"
+	"github.com/plexsphere/leader-exporter/internal/room"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
@@ -29,7 +29,7 @@ type Runner struct {
 
 // Named returns a child of ctx for which other packages log with the loop's logger and name.
 func (r Runner) Named(ctx context.Context) context.Context {
-	return termctx.WithLogger(ctx, r.Logger.With(slog.String("loop", r.loop)))
+	return termctx.WithWork(ctx, r.loop, r.Logger)
 }
 
 // Call runs one pass. It logs a panic and returns it as an error.
@@ -41,7 +41,7 @@ func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (pan
 			slog.Duration("after", patience))
 	})
 	defer warning.Stop()
-	defer r.watchPool(ctx)()
+	defer room.WatchPass(ctx, r.Logger, r.loop)()
 	limited, cancel := ctx, context.CancelFunc(func() {})
 	if r.Timeout > 0 {
 		limited, cancel = context.WithTimeout(ctx, r.Timeout)
@@ -57,34 +57,6 @@ func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (pan
 	r.Logger.ErrorContext(ctx, "background loop tick panicked", slog.String("loop", r.loop),
 		slog.Any("panic", p.Value), slog.String("stack", string(p.Stack)))
 	return true, fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", r.loop, p.Value)
-}
-
-// watchPool logs once if the pass lasts for check intervals and finds the pool full. A pass that uses the pool directly
-// may be waiting there, and nothing else would say so.
-func (r Runner) watchPool(ctx context.Context) (stop func()) {
-	t := termctx.From(ctx)
-	if t == nil || t.PoolUse == nil {
-		return func() {}
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		ticker := time.NewTicker(t.Interval)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-			}
-			if inUse, most := t.PoolUse(); inUse >= most {
-				r.Logger.WarnContext(ctx, "background loop may wait for a connection, because the pool is full",
-					slog.String("loop", r.loop), slog.Int("max_conns", int(most)))
-				return
-			}
-		}
-	})
-	return func() { cancel(); watching.Wait() }
 }
 
 // End counts a pass and logs its failure. isLost says that the end of the term or of the loop has cut it short.

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 // ErrNoTerm is leader.ErrNoTerm.
@@ -42,8 +44,8 @@ type Term struct {
 	Interval time.Duration
 	// Logger is the elector's. It is nil with a fake elector.
 	Logger *slog.Logger
-	// PoolUse returns how many connections of the elector's pool are in use, and how many it may have. It can be nil.
-	PoolUse func() (inUse, most int32)
+	// Pool is the elector's. It is nil with a fake elector.
+	Pool *pgxpool.Pool
 	// Refused is called for each transaction that the server refuses. isOver says that the term has ended there.
 	Refused func(isOver bool)
 }
@@ -71,15 +73,30 @@ func From(ctx context.Context) *Term {
 	return t
 }
 
-type loggerKey struct{}
+type workKey struct{}
 
-// WithLogger returns a child of parent whose work is named by the attributes of logger.
-func WithLogger(parent context.Context, logger *slog.Logger) context.Context {
-	return context.WithValue(parent, loggerKey{}, logger)
+type work struct {
+	name   string
+	logger *slog.Logger
 }
 
-// LoggerFor returns the logger of [WithLogger], or else the elector's.
+// WithWork returns a child of parent that belongs to the loop or job of that name.
+func WithWork(parent context.Context, name string, logger *slog.Logger) context.Context {
+	return context.WithValue(parent, workKey{}, &work{name, logger})
+}
+
+// WorkOf returns the name of [WithWork], or nothing.
+func WorkOf(ctx context.Context) string {
+	if w, ok := ctx.Value(workKey{}).(*work); ok {
+		return w.name
+	}
+	return ""
+}
+
+// LoggerFor returns the logger of [WithWork] with the work's name, or else the elector's.
 func (t *Term) LoggerFor(ctx context.Context) *slog.Logger {
-	logger, _ := ctx.Value(loggerKey{}).(*slog.Logger)
-	return cmp.Or(logger, t.Logger, slog.Default())
+	if w, ok := ctx.Value(workKey{}).(*work); ok {
+		return w.logger.With(slog.String("loop", w.name))
+	}
+	return cmp.Or(t.Logger, slog.Default())
 }

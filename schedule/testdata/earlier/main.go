@@ -1,4 +1,4 @@
-// Command earlier is a replica for the test of due times under faults. That test builds it with release 5bc919b.
+// Command earlier is a replica for the test of due times under faults. That test builds it with release d6e2bae.
 package main
 
 import (

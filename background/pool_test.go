@@ -1,0 +1,89 @@
+package background_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/plexsphere/leader-exporter/background"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/leader"
+)
+
+// S9: Jobs, guarded passes and boot passes each use the pool beside their transaction. The service holds connections
+// for good, leaves at least two, and sends requests. All work succeeds, and each request is answered.
+func TestPostgresWorkNeverBlocksTheService(t *testing.T) {
+	t.Parallel()
+	for size := int32(2); size <= 8; size++ {
+		seed := rand.Uint64()
+		t.Run(fmt.Sprint("pool of ", size), func(t *testing.T) {
+			t.Parallel()
+			t.Log("seed", seed)
+			mixWork(t, size, rand.New(rand.NewPCG(seed, 0)))
+		})
+	}
+}
+
+func mixWork(t *testing.T, size int32, random *rand.Rand) {
+	t.Helper()
+	pool := poolOf(t, pgtest.Database(t), size)
+	for range min(1+random.Int32N(size-1), size-2) {
+		held, err := pool.Acquire(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer held.Release()
+	}
+	r := newReplica(t, background.Config{Pool: pool, Drain: -1})
+	var missing atomic.Int32
+	for i := range 4 * size {
+		name, length := fmt.Sprint("work ", i), time.Duration(1+random.IntN(30))*time.Millisecond
+		missing.Add(1)
+		done := sync.OnceFunc(func() { missing.Add(-1) })
+		work := func(ctx context.Context, _ pgx.Tx, _ time.Time) error {
+			err := cmp.Or(sleep(ctx, length), pool.Ping(ctx))
+			if err == nil {
+				done()
+			}
+			return err
+		}
+		guarded := func(ctx context.Context) error {
+			return leader.BeginFunc(ctx, pool, func(tx pgx.Tx) error { return work(ctx, tx, time.Time{}) })
+		}
+		switch random.IntN(4) {
+		case 0:
+			r.CronTx(name, "@every 1s", work)
+		case 1:
+			r.Cron(name, "@every 1s", func(ctx context.Context, _ time.Time) error { return guarded(ctx) })
+		case 2:
+			r.Every(name, time.Second, guarded)
+		default:
+			r.Every(name, time.Hour, func(ctx context.Context) error {
+				if _, hasTerm := leader.FenceFrom(ctx); hasTerm {
+					return guarded(ctx)
+				}
+				return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error { return work(ctx, tx, time.Time{}) })
+			}, background.Boot())
+		}
+	}
+	r.run(t)
+	defer func() { _ = r.stop() }()
+	ctx, cancel := context.WithTimeout(t.Context(), maxWait)
+	defer cancel()
+	for missing.Load() > 0 || r.Ready(ctx) != nil {
+		if _, err := pool.Exec(ctx, "SELECT pg_sleep(0.005)"); err != nil {
+			t.Fatalf("request: %v; %d pieces of work have not succeeded; log: %q", err, missing.Load(), r.logs.With(""))
+		}
+		time.Sleep(time.Duration(random.IntN(20)) * time.Millisecond)
+	}
+	if failures := r.logs.With("failed"); len(failures) > 0 {
+		t.Error(failures)
+	}
+}

@@ -1,0 +1,69 @@
+package room
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/internal/termctx"
+)
+
+// warnEvery is the shortest time between two warnings about one pool, however much work waits for it.
+const warnEvery = 5 * time.Minute
+
+// WarnOfWait logs that work waits for a connection, unless the timer is stopped within a check interval. A type that
+// wraps a pool shares the warnings of the elector's pool.
+func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) *time.Timer {
+	t := cmp.Or(termctx.From(ctx), &termctx.Term{}) // a boot pass or a standby has no term
+	patience := cmp.Or(t.Interval, 5*time.Second)
+	return time.AfterFunc(patience, func() {
+		pool, _ := db.(*pgxpool.Pool)
+		if pool = cmp.Or(pool, t.Pool); pool != nil && !roomOf(pool).mayWarn() {
+			return
+		}
+		stat := db.Stat()
+		t.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection", slog.Duration("after", patience),
+			slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
+	})
+}
+
+// WatchPass logs if a pass lasts for check intervals and finds the elector's pool full. A pass that uses the pool
+// directly may be waiting there, and nothing else would say so.
+func WatchPass(ctx context.Context, logger *slog.Logger, loop string) (stop func()) {
+	t := termctx.From(ctx)
+	if t == nil || t.Pool == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		ticker := time.NewTicker(t.Interval)
+		defer ticker.Stop()
+		for wasFull := false; !wasFull; wasFull = isFull(t.Pool) {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+			}
+		}
+		if roomOf(t.Pool).mayWarn() {
+			logger.WarnContext(ctx, "background loop may wait for a connection, because the pool is full",
+				slog.String("loop", loop), slog.Int("max_conns", int(t.Pool.Stat().MaxConns())))
+		}
+	})
+	return func() { cancel(); watching.Wait() }
+}
+
+func (r *room) mayWarn() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.warned) < warnEvery {
+		return false
+	}
+	r.warned = time.Now()
+	return true
+}

@@ -1,0 +1,84 @@
+package schedule_test
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/schedule"
+)
+
+// S14: The wait after crashes grows to an hour, whatever the period. It counts from the stored attempt, and RunNow ends
+// it. An attempt from a clock that was ahead holds nothing back.
+func TestCrashWaitCountsFromTheStoredAttempt(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	addDue(t, db, "@every 1s", "waits", "served", "ahead")
+	execute(t, db, schedule.AttemptsSQL+`;
+		INSERT INTO plexsphere_schedule_attempts (election, name, due, began, interruptions)
+		SELECT election, name, next_due, now() - ago::interval, 1000000 FROM plexsphere_schedule
+		JOIN (VALUES ('waits', '19.5 min'), ('served', '1h'), ('ahead', '-1 year')) AS v (job, ago) ON job = name`)
+	pool := db.Pool(t)
+	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: 2 * time.Second}, pool, "@every 1s")
+	var calls atomic.Int32
+	r.start(t, r.job(t, "served", record), r.job(t, "ahead", record),
+		r.job(t, "waits", func(context.Context, time.Time) error { calls.Add(1); return nil }))
+	await(t, db, "SELECT count(last_due) = 2 FROM plexsphere_schedule WHERE name <> 'waits'")
+	r.awaitLog(t, "loop=waits times=1000001")
+	if line := r.logs.With("loop=waits")[0]; !strings.Contains(line, "retry_in=40m") || calls.Load() > 0 {
+		t.Errorf("%d calls; %s", calls.Load(), line)
+	}
+	if err := schedule.RunNow(t.Context(), pool, schedule.Ref{Name: "waits"}); err != nil {
+		t.Fatal(err)
+	}
+	r.awaitThat(t, "the job runs", func() bool { return calls.Load() > 0 })
+}
+
+// S14: A clean stop is recorded while the jobs still clean up, even if their transactions have all places of the pool.
+func TestCleanStopIsRecordedBeforeTheJobReturns(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "inside", "outside")
+	r := newReplica(t, db.Pool(t, maxConns(2)), "", "@yearly")
+	var running atomic.Int32
+	slow := func(ctx context.Context, _ time.Time) error { running.Add(1); <-t.Context().Done(); return ctx.Err() }
+	r.start(t, r.job(t, "outside", slow),
+		r.job(t, "inside", func(ctx context.Context, _ pgx.Tx, due time.Time) error { return slow(ctx, due) }))
+	r.awaitThat(t, "both run", func() bool { return running.Load() == 2 })
+	_ = r.elector.StepDown(t.Context(), time.Hour)
+	await(t, db, "SELECT count(ended) = 2 AND sum(failures + interruptions) = 0 FROM plexsphere_schedule_attempts")
+}
+
+// S14: The record of a clean stop arrives while the job waits for its turn on the next leader. No interruption counts.
+func TestLateRecordOfAStopStillCounts(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "first", "second")
+	execute(t, db, `INSERT INTO plexsphere_schedule_attempts (election, name, due, began, interruptions)
+		SELECT election, name, next_due, now() - interval '1h', 2 FROM plexsphere_schedule`)
+	r := newReplica(t, db.Pool(t), "", "@yearly")
+	var calls atomic.Int32
+	finish := make(chan struct{})
+	work := func(context.Context, time.Time) error {
+		if calls.Add(1) == 1 {
+			select {
+			case <-finish:
+				return nil
+			case <-t.Context().Done():
+			}
+		}
+		<-t.Context().Done()
+		return nil
+	}
+	r.start(t, r.job(t, "first", work), r.job(t, "second", work))
+	r.awaitThat(t, "one runs", func() bool { return calls.Load() == 1 && len(r.logs.With(keepsBeingInterrupted)) == 2 })
+	execute(t, db, "UPDATE plexsphere_schedule_attempts SET ended = now() WHERE interruptions = 2")
+	close(finish)
+	r.awaitThat(t, "the other runs", func() bool { return calls.Load() == 2 })
+	await(t, db, "SELECT failures = 0 AND interruptions = 2 FROM plexsphere_schedule_attempts WHERE ended IS NULL")
+}
