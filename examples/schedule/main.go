@@ -35,7 +35,7 @@ func main() {
 		log.Fatal(err)
 	}
 	bg.CronTx("invoices", "0 3 * * *", func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-		_, err := tx.Exec(ctx, `INSERT INTO invoices (due) VALUES ($1)`, due)
+		_, err := tx.Exec(ctx, `INSERT INTO invoices (due, since, until) SELECT $1, max(until), now() FROM invoices`, due)
 		return err
 	}, background.In(berlin), background.Timeout(time.Hour))
 	http.Handle("GET /metrics", promhttp.Handler())
