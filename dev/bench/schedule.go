@@ -77,7 +77,7 @@ func (r *jobReplica) add(ctx context.Context, count int, spec string, work func(
 	return nil
 }
 
-// measureSchedule measures how punctual a job is, and what waiting jobs cost on a leader and on a standby.
+// measureSchedule measures how punctual a job is, and what jobs cost on a leader and on a standby.
 func measureSchedule(ctx context.Context, b *bench) error {
 	server, err := b.server(ctx, 0)
 	if err != nil {
@@ -85,6 +85,7 @@ func measureSchedule(ctx context.Context, b *bench) error {
 	}
 	defer func() { _ = server.Close() }()
 	var replicas [2]*jobReplica
+	outer := ctx
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	for i := range replicas {
@@ -96,7 +97,11 @@ func measureSchedule(ctx context.Context, b *bench) error {
 			return err
 		}
 	}
-	return cmp.Or(b.measureWaitingJobs(ctx, replicas[0], replicas[1]), b.measureLateness(ctx, replicas[0]))
+	err = cmp.Or(b.measureWaitingJobs(ctx, replicas[0], replicas[1]), b.measureLateness(ctx, replicas[0]))
+	if stop(); err != nil {
+		return err
+	}
+	return b.measureJobCost(outer)
 }
 
 func (b *bench) measureWaitingJobs(ctx context.Context, leads, standby *jobReplica) error {
