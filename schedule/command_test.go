@@ -106,7 +106,13 @@ func TestAddedRunReplacesNoRegularOne(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	store(t, db, "invoices")
-	execute(t, db, "UPDATE plexsphere_schedule SET next_due = date_trunc('year', now(), 'UTC') - interval '1 minute'")
+	execute(t, db, "UPDATE plexsphere_schedule SET next_due = now() + interval '1 day'")
+	if err := schedule.RunNow(t.Context(), db.Pool(t), schedule.Ref{Name: "invoices"}); err != nil {
+		t.Fatal(err)
+	}
+	const back = " - (now() - date_trunc('year', now(), 'UTC') + interval '1 minute')"
+	execute(t, db, "UPDATE plexsphere_schedule SET next_due = next_due"+back+
+		"; UPDATE plexsphere_schedule_attempts SET commanded_at = commanded_at"+back)
 	newReplica(t, db.Pool(t), "", "@yearly").run(t, record).awaitIdle(t, db)
 	await(t, db, `SELECT count(*) = 2 AND max(due) = date_trunc('year', now(), 'UTC') AND max(missed) = 0
 		FROM runs, plexsphere_schedule`)

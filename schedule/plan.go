@@ -11,6 +11,13 @@ func (j *Job) hasSpec(r row) bool {
 	return r.spec == j.config.Spec && r.zone == j.config.Location.String()
 }
 
+// isAdded reports whether RunNow has set the row's due time: the spec lacks that time, and there was a command since
+// just before it.
+func (j *Job) isAdded(r row) bool {
+	return j.hasSpec(r) && r.due.Sub(r.attempt.commanded) < time.Minute &&
+		!j.calendar.Next(r.due.Add(-time.Microsecond)).Equal(r.due)
+}
+
 // calendarOf returns the calendar by which the row was planned, as far as this replica can read it.
 func (j *Job) calendarOf(r row) calendar.Calendar {
 	if j.hasSpec(r) {

@@ -99,8 +99,8 @@ func (j *Job) holdBack(term context.Context, a attempt, now time.Time) (wait tim
 	return wait
 }
 
-// run runs the job for the due time of the row. The run makes up for all later ones until now, unless its due time
-// is not of the spec: a run that an operator has added replaces no regular one.
+// run runs the job for the due time of the row. The run makes up for all later ones until now, unless an operator has
+// added it.
 func (j *Job) run(term context.Context, place *room.Place, r row, now time.Time) (err error) {
 	begin, due, panicked := time.Now(), r.due.In(j.config.Location), false
 	j.planned = time.Time{}
@@ -110,7 +110,7 @@ func (j *Job) run(term context.Context, place *room.Place, r row, now time.Time)
 	next := r
 	next.lastDue, next.lastSuccess = due, now
 	covered := now
-	if j.hasSpec(r) && !j.calendar.Next(due.Add(-time.Microsecond)).Equal(due) {
+	if j.isAdded(r) {
 		covered = due
 	}
 	next = j.plan(next, covered)
