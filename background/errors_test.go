@@ -25,8 +25,8 @@ func (e *causeError) Unwrap() error { return e.cause }
 
 type pickyError struct{}
 
-func (pickyError) Error() string        { return "picky" }
-func (pickyError) Is(target error) bool { return target.(pickyError) == pickyError{} } //nolint:forcetypeassert // the fault
+func (pickyError) Error() string { return "picky" }
+func (pickyError) Is(error) bool { panic("unexpected target") }
 
 type exitError struct{}
 
@@ -59,7 +59,8 @@ func TestPostgresAwkwardErrorsAreOrdinaryFailures(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
 	conn, name := db.Connect(t), db.Name+"_euc"
-	if _, err := conn.Exec(t.Context(), "CREATE DATABASE "+name+" ENCODING EUC_JP LOCALE 'C' TEMPLATE template0"); err != nil {
+	create := "CREATE DATABASE " + name + " ENCODING EUC_JP LOCALE 'C' TEMPLATE template0"
+	if _, err := conn.Exec(t.Context(), create); err != nil {
 		t.Fatal(err)
 	}
 	pool := poolOf(t, &pgtest.DB{DSN: db.Server.DSN(name)}, 8)

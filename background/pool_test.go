@@ -39,7 +39,7 @@ func mixWork(t *testing.T, size int32, random *rand.Rand) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer held.Release()
+		t.Cleanup(held.Release)
 	}
 	r := newReplica(t, background.Config{Pool: pool, Drain: -1})
 	var missing atomic.Int32

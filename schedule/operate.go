@@ -42,8 +42,8 @@ var (
 	ErrRunning = errors.New("the job is running")
 )
 
-// RunNow makes the job due now, and ends its wait after a failure or a crash. It returns before the run begins. The regular due
-// times stay as they are. It returns an error if the job is paused or running.
+// RunNow makes the job due now, and ends its wait after a failure or a crash. It returns before the run begins. The
+// regular due times stay as they are. It returns an error if the job is paused or running.
 func RunNow(ctx context.Context, db DB, job Ref) error {
 	return operate(ctx, db, "run", job, func(o *operation) error {
 		if o.isPaused {
