@@ -3,6 +3,8 @@ package loop_test
 import (
 	"context"
 	"errors"
+	"io/fs"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -150,4 +152,18 @@ func TestBootLeavesGuardedWorkToTheFirstTick(t *testing.T) {
 			t.Errorf("Boot = %v, Ready = %v; want %v", boot, ready, other)
 		}
 	}
+}
+
+// T18: A nil pointer as an error is a failed pass, whose probe can be printed.
+func TestNilPointerIsAnOrdinaryFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := newRig().config()
+		ticker, err := loop.NewTicker(cfg, func(context.Context) error { return (*fs.PathError)(nil) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if ticker.Boot(t.Context()) == nil || !strings.Contains(ticker.Ready(t.Context()).Error(), "nil pointer") {
+			t.Errorf("the probe says %v", ticker.Ready(t.Context()))
+		}
+	})
 }

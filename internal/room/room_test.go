@@ -117,7 +117,7 @@ func TestOneMayAlwaysRun(t *testing.T) {
 }
 
 // S9: A full pool is no failure, however long it lasts, and logs one line for all that wait.
-func TestLongWaitLogsOneLine(t *testing.T) {
+func TestFullPoolLogsOneLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 1)
 		release := r.hold()
