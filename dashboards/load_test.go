@@ -154,7 +154,9 @@ func leadership(exporter map[string][]string, deployment string, from time.Time)
 			bounds = []string{"0.05", "0.5", "1", "5", "20", "60", "+Inf"}
 		}
 		for _, le := range bounds {
-			of := map[string]string{"deployment": deployment, "datname": deployment, "lock": "background-leader", "le": le}
+			of := map[string]string{
+				"deployment": deployment, "datname": deployment, "lock": "background-leader", "le": le, "verdict": "ok",
+			}
 			var pairs []string
 			for _, label := range labels {
 				pairs = append(pairs, fmt.Sprintf("%s=%q", label, cmp.Or(of[label], "x")))

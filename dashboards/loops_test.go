@@ -68,17 +68,22 @@ func TestOverdueWork(t *testing.T) {
 	alert := func(name, state string) series {
 		return series{fmt.Sprintf(`ALERTS{deployment="demo",loop="l",alertname=%q,alertstate=%q}`, name, state), "1x60"}
 	}
+	late := lockSeries("leader_job_state", "1x60", `loop="l",verdict="overdue"`)
 	runs, limit := on("a", "running", 1), on("a", "timeout_seconds", 1800)
 	var scenarios []scenario
 	for overdue, cases := range []map[string][]series{{
-		"not due":                         {due(4000)},
-		"within the limit":                {due(0), runs, limit, began(2000), failed("a", 0)},
-		"a former leader has failed":      {due(0), runs, limit, began(2000), failed("a", 0), failed("b", 3)},
-		"an old replica within the limit": {due(2000), runs, limit},
-		"a failure, but due for a moment": {due(3500), runs, limit, began(3550), failed("a", 1)},
-		"an alert that is only pending":   {due(4000), alert("BackgroundLoopOverdue", "pending")},
-		"only a standby says that it is":  {due(4000), on("b", "due_timestamp_seconds", 0)},
+		"not due":                           {due(4000)},
+		"due for 14 minutes":                {due(2760)},
+		"a long run that the exporter sees": {due(0), runs, limit, began(2000), late},
+		"within the limit":                  {due(0), runs, limit, began(2000), failed("a", 0)},
+		"a former leader has failed":        {due(0), runs, limit, began(2000), failed("a", 0), failed("b", 3)},
+		"an old replica within the limit":   {due(2000), runs, limit},
+		"a failure, but due for a moment":   {due(3500), runs, limit, began(3550), failed("a", 1)},
+		"an alert that is only pending":     {due(4000), alert("BackgroundLoopOverdue", "pending")},
+		"only a standby says that it is":    {due(4000), on("b", "due_timestamp_seconds", 0)},
 	}, {
+		"due for 16 minutes":              {due(2640)},
+		"a job that the leader lacks":     {late},
 		"beyond the limit":                {due(0), runs, limit, began(1000)},
 		"without a limit":                 {due(0), runs, began(3500)},
 		"the pass has ended":              {due(0), on("a", "running", 0), limit, began(3500)},

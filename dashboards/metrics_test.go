@@ -2,6 +2,7 @@ package dashboards_test
 
 import (
 	"context"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -81,6 +82,7 @@ func exported(tb testing.TB) map[string][]string {
 	if _, err := worker.New(worker.Config{Registerer: r}); err != nil {
 		tb.Fatal(err)
 	}
+	maps.Copy(r.labels, jobMetrics(tb))
 	for name := range r.labels {
 		r.labels[name] = append(r.labels[name], "deployment", "instance", "pod")
 	}
@@ -91,6 +93,22 @@ func exported(tb testing.TB) map[string][]string {
 		}
 	}
 	return r.labels
+}
+
+// jobMetrics returns the labels of the exporter's metrics about jobs. Their collector has no Describe, but the table of
+// the manual is generated from it.
+func jobMetrics(tb testing.TB) map[string][]string {
+	tb.Helper()
+	manual, err := os.ReadFile("../docs/metrics.md")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	labels := map[string][]string{}
+	row := regexp.MustCompile("(?m)^\\| `(leader_job\\w+)` \\| `([^|]+)` \\|")
+	for _, match := range row.FindAllStringSubmatch(string(manual), -1) {
+		labels[match[1]] = strings.Split(match[2], "`, `")
+	}
+	return labels
 }
 
 // labelsOf returns the labels of a metric, or of the histogram of which it is a part.

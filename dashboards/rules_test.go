@@ -123,7 +123,7 @@ func TestSelectorsMatchDeploymentAndLock(t *testing.T) {
 				t.Errorf("%s selects %s of all deployments", q.where, s.metric)
 			}
 			ofLock := strings.HasPrefix(s.metric, "leader_lock_") && s.metric != "leader_lock_up" &&
-				s.metric != "leader_lock_database_in_recovery"
+				s.metric != "leader_lock_database_in_recovery" || strings.HasPrefix(s.metric, "leader_job_")
 			if ofLock != strings.Contains(s.matchers, "lock=~`${lock:regex}`") {
 				t.Errorf("%s selects %s{%s}: matcher for the lock expected: %v", q.where, s.metric, s.matchers, ofLock)
 			}

@@ -90,6 +90,7 @@ func everyMetric(t *testing.T, scrape int) []series {
 		for _, variant := range [][2]string{{"1", "ok"}, {"+Inf", "error"}, {"+Inf", "ok"}, {"+Inf", "lost"}} {
 			of := map[string]string{
 				"deployment": "demo", "lock": "background-leader", "ago": "0", "le": variant[0], "result": variant[1],
+				"verdict": "ok",
 			}
 			var pairs []string
 			for _, label := range labels {

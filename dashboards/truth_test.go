@@ -83,7 +83,7 @@ func (d *demo) hasEnough(t *testing.T, terms []web.Term) bool {
 		return false
 	}
 	_, to := timeRange(lasting)
-	return len(d.prometheus.at(t, "leader_lock_last_gap_seconds > 0", to)) > 0
+	return len(d.prometheus.at(t, "leader_lock_last_gap_seconds > 0 and on () leader_job_state", to)) > 0
 }
 
 // All queries of panels, variables and annotations return data after some handovers. Their values agree with the terms
@@ -95,7 +95,7 @@ func TestLongPanelsAgreeWithRecordedTerms(t *testing.T) {
 	terms := d.terms(t)
 	for deadline := time.Now().Add(patience); !d.hasEnough(t, terms); terms = d.terms(t) {
 		if time.Now().After(deadline) {
-			t.Fatalf("no three terms of some seconds, or no gap:\n%v\n%s", terms, d.Out)
+			t.Fatalf("no three terms of some seconds, no gap or no job:\n%v\n%s", terms, d.Out)
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
@@ -107,6 +107,10 @@ func TestLongPanelsAgreeWithRecordedTerms(t *testing.T) {
 		d.requireHolder(t, term, term.Start.Add(settled))
 	}
 	d.requireFreeLock(t, terms)
+	if jobs := d.ask(t, "deployment.json: Scheduled jobs: State", to); len(jobs) != 1 ||
+		jobs[0].Metric["loop"] != "sse-signing-key-rotation" || jobs[0].Metric["schemaname"] == "" {
+		t.Errorf("the table of jobs has the rows %v", jobs)
+	}
 	d.requireCounts(t, terms, from, to)
 }
 
@@ -115,6 +119,9 @@ func (d *demo) requireAnswers(t *testing.T, from, to time.Time) {
 	t.Helper()
 	values := variablesFor("demo", from, to, time.Second)
 	for _, q := range allQueries(t) {
+		if q.where == "deployment.json: Scheduled jobs: Last success" {
+			continue // the demo's job may not have been due yet
+		}
 		if q.instant {
 			if len(d.prometheus.at(t, interpolate(q.expr, values), to)) == 0 {
 				t.Errorf("%s: no answer", q.where)

@@ -33,12 +33,21 @@ func episodeCountPanel(title, count string) *dashboard.PanelBuilder {
 	}.stat()
 }
 
+func failingPanel(note, unwatched string) *dashboard.PanelBuilder {
+	return panel{
+		title: "Failing work", queries: []query{instantQuery("{{loop}}{{worker}}{{answer}}", failingNames(note, unwatched))},
+		description: "Loops and jobs whose last attempt has failed or for which BackgroundLoopFailing fires, and workers " +
+			"that have used up their restarts. Only replicas report loops and workers. If they are not watched, let " +
+			"Prometheus scrape the replicas, and check Config.Registerer.",
+	}.answers()
+}
+
 func overduePanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Overdue work", queries: []query{instantQuery("{{answer}}", overdueNames())},
-		description: "Loops and jobs that have been due for more than ten minutes, unless they run within their time " +
-			"limit and have not failed. Also those for which BackgroundLoopOverdue fires. Unknown if no leader reports " +
-			"due times.",
+		description: "Loops and jobs that have been due for more than 15 minutes, unless they run within their time " +
+			"limit and have not failed. Also those that the exporter or the alert BackgroundLoopOverdue calls overdue. " +
+			"Unknown if no leader reports due times.",
 	}.answers()
 }
 

@@ -46,7 +46,7 @@ or 0 * %[3]s`, claimsByReplica(), selector("plexsphere_background_leader_failed_
 
 // lateness is the time since each loop was due, according to its leader. A pass that runs within its time limit is not
 // late, unless earlier passes have failed. Older replicas only say when the pass was due. The alert also knows of work
-// that each handover postpones or cuts short.
+// that each handover postpones or cuts short. The exporter knows of a job that the leader lacks, but no time limit.
 func lateness() string {
 	return fmt.Sprintf(`max by (deployment, loop) (
   Inf * %[1]s
@@ -55,13 +55,14 @@ func lateness() string {
       unless %[6]s > 0 unless on (deployment, loop) %[7]s
     or time() - %[3]s
   ) unless on (deployment, instance) %[8]s == 0
+  or Inf * %[9]s unless on (deployment, loop) %[5]s == 1
 )`, loopAlert("Overdue"), loopSelector("pass_start_timestamp_seconds"), loopSelector("due_timestamp_seconds"),
 		loopSelector("timeout_seconds"), loopSelector("running"), loopSelector("consecutive_failures"),
-		loopAlert("Failing"), leads())
+		loopAlert("Failing"), leads(), jobsIn(`="overdue"`))
 }
 
-// grace is how many seconds work may be late. The alert has the same default.
-const grace = "600"
+// grace is how many seconds work may be late. The exporter allows a job the same.
+const grace = "900"
 
 func numberOfOverdueLoops() string {
 	return fmt.Sprintf("sum by (deployment) (%s > bool %s)", lateness(), grace)
@@ -69,6 +70,40 @@ func numberOfOverdueLoops() string {
 
 func overdueNames() string {
 	return namesOrNone("loop", lateness()+" > "+grace, onLeader("due_timestamp_seconds"))
+}
+
+// failures selects work whose last attempt has failed, and workers that have used up their restarts. The alert also
+// knows of loops that fail only most of the time, and of replicas that do not count failures in a row.
+func failures() string {
+	return fmt.Sprintf(`
+  %s > 0 unless on (deployment, instance) %s == 0
+  or %s
+  or %s
+  or %s == 1
+`, loopSelector("consecutive_failures"), leads(), jobsIn(`=~"failing|interrupted"`), loopAlert("Failing"),
+		selector("plexsphere_worker_exhausted"))
+}
+
+// reportsFailures has a result if a leader would report a failure. Only then is it good news that nothing fails.
+func reportsFailures() string {
+	return fmt.Sprintf("%s and on (deployment, instance) %s == 1", loopSelector("consecutive_failures"),
+		selector("plexsphere_background_leader"))
+}
+
+func numberOfFailing() string {
+	return fmt.Sprintf(`count by (deployment) (group by (deployment, loop, worker) (%s))
+or 0 * group by (deployment) (%s)`, failures(), reportsFailures())
+}
+
+// noReplica has a result if Prometheus scrapes no replica.
+func noReplica() string { return "absent(" + selector("plexsphere_background_leader") + ")" }
+
+// failingNames names the work that fails, in the labels loop and worker. While unwatched has a result, it adds the note
+// and does not say "none".
+func failingNames(note, unwatched string) string {
+	return orUnknown(
+		fmt.Sprintf("0 * group by (loop, worker) (%s)\nor %s", failures(), answer(note, "-"+unwatched)),
+		answer("none", "group("+reportsFailures()+")"))
 }
 
 func alertNames() string { return namesOrNone("alertname", firingAlerts(), hasRules()) }

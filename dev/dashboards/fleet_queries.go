@@ -25,7 +25,12 @@ func allDeployments() string { return fmt.Sprintf("count(%s)", knownDeployments(
 
 // unscrapedDeployments is the number of known deployments whose replicas are not scraped.
 func unscrapedDeployments() string {
-	return fmt.Sprintf("count(%s unless on (deployment) %s) or 0 * count(%[2]s)", knownDeployments(), claims())
+	return fmt.Sprintf("count(%s) or 0 * count(%s)", unscraped(), selector("plexsphere_background_leader"))
+}
+
+// unscraped has a value for each known deployment whose replicas are not scraped.
+func unscraped() string {
+	return fmt.Sprintf("%s unless on (deployment) %s", knownDeployments(), selector("plexsphere_background_leader"))
 }
 
 // knownDeployments has a value for each deployment whose replicas or exporter were scraped recently.
@@ -56,11 +61,12 @@ or %[2]s and on (deployment) (
 %[4]s
 or %[5]s == 0
 or %[6]s > %[7]s
+or (%[10]s)
 )
 # 2: all is well
 or 2 * %[2]s
 # 1: unknown
 or group by (deployment, election) (%[8]s or last_over_time(%[9]s[$__range]))`,
 		noHolderLeads(), claims(), vanished(), firingAlerts(), serverUp(), lateness(), grace,
-		lockSelector("leader_lock_held"), lockSelector("leader_lock_terms_total"))
+		lockSelector("leader_lock_held"), lockSelector("leader_lock_terms_total"), failures())
 }

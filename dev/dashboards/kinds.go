@@ -151,9 +151,9 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 }
 
 // nameDefaultElection gives the default election a name, because its series have no label election. Without one, its
-// values would also appear in the rows of the other elections.
+// values would also appear in the rows of the other elections. A query may have done so itself.
 func nameDefaultElection(expr string) string {
-	if !strings.Contains(expr, "election") {
+	if !strings.Contains(expr, "election") || strings.Contains(expr, `"election", "default"`) {
 		return expr
 	}
 	return fmt.Sprintf(`label_replace(%s, "election", "default", "election", "")`, expr)

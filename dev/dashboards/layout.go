@@ -49,8 +49,9 @@ func fleet() *dashboard.DashboardBuilder {
 		{1, "Now", []placed{
 			{2, 10, 4, deploymentsPanel()},
 			{3, 14, 4, unhealthyPanel()},
-			{7, 10, 4, overduePanel()},
-			{8, 14, 4, alertsNowPanel()},
+			{11, 10, 4, failingPanel("loops and workers of some deployments are not watched", "group("+unscraped()+")")},
+			{7, 6, 4, overduePanel()},
+			{8, 8, 4, alertsNowPanel()},
 			{5, 24, 11, fleetPanel()},
 		}},
 		{4, "Gaps and overlaps in this time range", []placed{{6, 24, 12, fleetEpisodesPanel()}}},
@@ -69,11 +70,13 @@ func deployment() *dashboard.DashboardBuilder {
 			{40, 12, 5, leaderNamePanel()},
 			{2, 8, 5, leadersPanel()},
 			{41, 4, 5, standbysPanel()},
-			{42, 4, 5, episodeCountPanel("Gaps", gapsInRange())},
-			{43, 4, 5, episodeCountPanel("Overlaps", overlapsInRange())},
-			{44, 7, 5, overduePanel()},
-			{4, 9, 5, alertsNowPanel()},
+			{42, 3, 5, episodeCountPanel("Gaps", gapsInRange())},
+			{43, 3, 5, episodeCountPanel("Overlaps", overlapsInRange())},
+			{46, 6, 5, failingPanel("loops and workers are not watched", noReplica())},
+			{44, 5, 5, overduePanel()},
+			{4, 7, 5, alertsNowPanel()},
 			{5, 24, 6, termPanel()},
+			{47, 24, 7, jobsPanel()},
 		}},
 		{6, "Who leads over time", []placed{
 			{8, 24, 7, lockPanel()},
@@ -98,7 +101,7 @@ func deployment() *dashboard.DashboardBuilder {
 			{16, 7, 7, handoverPanel()},
 			{17, 7, 7, sharePanel()},
 		}},
-		{18, "Loops", []placed{
+		{18, "Jobs and loops", []placed{
 			{19, 12, 8, passesPanel()},
 			{20, 12, 8, runningPassesPanel()},
 			{21, 24, 8, loopsPanel()},

@@ -112,7 +112,7 @@ func noHolderLeads() string {
 // no replica claims to lead, -2 that one replica leads without the lock, and -3 that one claims to lead but the holder
 // does not. Without replicas, the exporter can tell that nobody leads, but not that only one does.
 func leaderState() string {
-	return fmt.Sprintf(`# No holder leads: -2 per claim, -1 if held
+	return fmt.Sprintf(`# Nobody leads: -2 per claim, -1 if held
 0 - sum by (deployment, election) (
   2 * %[1]s
   or %[2]s

@@ -65,6 +65,27 @@ func loopStates() []state {
 	}
 }
 
+// jobNotes returns the states of jobState that say what the exporter cannot show.
+func jobNotes() []state {
+	return []state{
+		{-2, "cannot read the jobs", grey},
+		{-1, "cannot see failures", grey},
+		{0, "too many jobs to list", grey},
+	}
+}
+
+// jobStates returns the exporter's verdicts on a job, the worst first.
+func jobStates() []state {
+	return []state{
+		{1, "failing", red},
+		{2, "interrupted", red},
+		{3, "overdue", red},
+		{4, "paused", orange},
+		{5, "running", green},
+		{6, "ok", green},
+	}
+}
+
 func visibleState() []state { return []state{{0, "no", orange}, {1, "yes", green}} }
 
 func foreignState() []state {

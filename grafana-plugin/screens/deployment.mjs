@@ -10,10 +10,11 @@ const within = ([begin, end], time) => begin <= time && time < end;
 
 /**
  * deployment returns what Prometheus scrapes. terms says when each replica claims to lead, and holders when each
- * session holds the lock. By default, replica a leads and all is well.
+ * session holds the lock. failures has the leader's failures in a row by loop, and jobs the exporter's verdict by job.
+ * By default, replica a leads, all is well, and the exporter reports no jobs.
  */
 export function deployment({ terms = { a: always, b: never, c: never }, holders = terms, ...rest } = {}) {
-  const { labels, scraped = always, database = always, due = now + 60 } = rest;
+  const { labels, scraped = always, database = always, due = now + 60, failures = { invoices: 0 }, jobs } = rest;
   const metric = (name, more, value) =>
     series(name, { deployment: 'prod', ...labels, ...more }, (t) => (within(scraped, t) ? value(t) : undefined));
 
@@ -28,6 +29,10 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
       lastTerm('leader_term_start_timestamp_seconds', () => term[0]),
       lastTerm('leader_term_end_timestamp_seconds', (t) => Math.min(t, term[1])),
       own('loop_due_timestamp_seconds', (t) => (within(term, t) ? due : undefined), { loop: 'invoices' }),
+      // Older releases keep their count on a standby.
+      ...Object.entries(failures).map(([loop, count]) =>
+        own('loop_consecutive_failures', (t) => (within(term, t) ? count * (t > now - 60) : 1), { loop })
+      ),
     ];
   });
 
@@ -37,8 +42,19 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
   const holder = (t) => names.findLast((name) => within(holders[name], t));
   const polled = (name, value, more) =>
     metric(`leader_lock_${name}`, { ...lock, ...more }, (t) => (within(database, t) ? value(holder(t), t) : undefined));
+  const schema = { ...target, datname: 'app', schemaname: 'public' };
+  const verdicts = Object.entries(jobs ?? {}).flatMap(([loop, state]) => {
+    const job = (name, value, more) => metric(`leader_job_${name}`, { ...lock, ...schema, loop, ...more }, value);
+    return [
+      job('state', (t) => t > now - 60 || undefined, { verdict: state }),
+      job('due_timestamp_seconds', () => 3600),
+      job('last_success_timestamp_seconds', () => (state === 'failing' ? undefined : 60)),
+    ];
+  });
   return [
     ...replicas,
+    ...verdicts,
+    ...(jobs ? ['readable', 'attempts_readable'] : []).map((name) => metric(`leader_jobs_${name}`, schema, () => 1)),
     metric('leader_lock_up', target, (t) => within(database, t)),
     metric('leader_lock_terms_total', lock, (t) => names.filter((name) => holders[name][0] <= t).length),
     metric('leader_lock_last_gap_seconds', lock, () => 0),

@@ -13,6 +13,7 @@ const read = (name) => JSON.parse(readFileSync(name, 'utf8'));
 const boards = [read('../dashboards/deployment.json'), read('../dashboards/fleet.json')];
 const golden = (name) => read(`pkg/plugin/testdata/${name}.golden`).frames.map(grafana.dataFrameFromJSON);
 const cells = (rows, ...titles) => rows.map((row) => titles.map((title) => row[title]).join(', ')).join('; ');
+const only = (prefix, input) => input.filter((one) => one.series.startsWith(prefix));
 
 async function open(titles, input, hasRules = false) {
   const [shown] = await show([allPanels(boards[0]).filter(({ title }) => titles.includes(title))], input, { hasRules });
@@ -23,9 +24,12 @@ for (const [name, { given, ...differences }] of Object.entries(states)) {
   test(`first screens: ${name}`, async () => {
     const [one, fleet] = await show(boards.map(firstScreen), deployment(given), given);
     const rows = fleet['Who leads'];
+    const jobs = one['Scheduled jobs'];
     const shown = {
       ...one,
       'Current term': cells(one['Current term'], 'Holder', 'Leads'),
+      'Scheduled jobs': Array.isArray(jobs) ? cells(jobs, 'Job', 'State') : jobs,
+      'fleet: failing work, in the table': `${fleet['Failing work']}, ${cells(rows, 'Failing')}`,
       'fleet: all, with one leader': fleet.Deployments,
       'fleet: none, several, not scraped, no lock': fleet['Deployments without exactly one leader'],
       'fleet: holder, leaders, lock, exporter': cells(rows, 'Lock holder', 'Leaders', 'Lock', 'Exporter'),
@@ -42,8 +46,7 @@ for (const [name, { given, ...differences }] of Object.entries(states)) {
 test('either replicas or the exporter can name the leader', async () => {
   const titles = ['Leader', 'Firing alerts'];
   for (const [prefix, alerts] of Object.entries({ plexsphere_: 'LeaderExporterDown (red)', leader_: 'none (green)' })) {
-    const input = deployment().filter((one) => one.series.startsWith(prefix));
-    assert.deepEqual(await open(titles, input, true), ['a (green)', alerts]);
+    assert.deepEqual(await open(titles, only(prefix, deployment()), true), ['a (green)', alerts]);
   }
   assert.deepEqual(await open(titles, []), ['unknown (grey)', 'unknown (grey)']);
 });
@@ -51,7 +54,7 @@ test('either replicas or the exporter can name the leader', async () => {
 test('a pass within its time limit is overdue only after a failure', async () => {
   const labels = { deployment: 'prod', instance: 'a', loop: 'invoices' };
   const loop = (name, value, more) => series(`plexsphere_background_loop_${name}`, { ...labels, ...more }, value);
-  const input = [...deployment({ due: -10 }), loop('running', 1), loop('timeout_seconds', 3600)];
+  const input = [...deployment({ due: -310, failures: {} }), loop('running', 1), loop('timeout_seconds', 3600)];
   assert.deepEqual(await open(['Overdue work'], input, true), ['none (green)']);
   const failure = loop('consecutive_failures', (t) => Number(t > 300));
   const alert = { deployment: 'prod', loop: 'invoices', alertname: 'BackgroundLoopOverdue', alertstate: 'firing' };
@@ -61,14 +64,65 @@ test('a pass within its time limit is overdue only after a failure', async () =>
   }
 });
 
+test('without replicas, failing jobs show beside a note', async () => {
+  const alone = (jobs) => only('leader_', deployment({ jobs }));
+  const note = 'loops and workers are not watched (grey)';
+  assert.deepEqual(await open(['Failing work'], alone({ backup: 'ok' })), [note]);
+  const [shown] = await open(['Failing work'], alone({ backup: 'failing' }));
+  assert.deepEqual(shown.split(', ').sort(), ['backup (red)', note]);
+
+  const input = [...alone(), ...deployment({ labels: { deployment: 'whole' } })];
+  const [fleet] = await show([firstScreen(boards[1])], input, { hasRules: false });
+  assert.equal(fleet['Failing work'], 'loops and workers of some deployments are not watched (grey)');
+});
+
+test('an exhausted worker fails, and so does a loop whose alert fires', async () => {
+  const worker = (name, value) => series('plexsphere_worker_exhausted', { deployment: 'prod', worker: name }, value);
+  const alert = { deployment: 'prod', loop: 'flaky', alertname: 'BackgroundLoopFailing', alertstate: 'firing' };
+  const input = [...deployment(), worker('mailer', 1), worker('well', 0), series('ALERTS', alert, 1)];
+  assert.deepEqual(await open(['Failing work'], input), ['flaky (red), mailer (red)']);
+});
+
+test('each job has one row, with the worst verdict of two exporters', async () => {
+  const job = (state, labels, name = 'backup') => only('leader_job', deployment({ jobs: { [name]: state }, labels }));
+  const moved = (input, from, to) => input.map((one) => ({ ...one, series: one.series.replace(from, to) }));
+  const [rows] = await open(['Scheduled jobs'], [
+    ...job('ok'),
+    ...moved(job('overdue'), 'instance="exporter"', 'instance="second"'),
+    ...moved(job('failing'), 'schemaname="public"', 'schemaname="other"'),
+    ...job('paused', { election: 'mail' }, '007'),
+  ]);
+  assert.deepEqual(cells(rows, 'Job', 'Election', 'Schema', 'State', 'Last success', 'Next due').split('; '), [
+    'backup, default, other, failing (red), none seen, 1970-01-01 01:00:00',
+    'backup, default, public, overdue (red), 1970-01-01 00:01:00, 1970-01-01 01:00:00',
+    '007, mail, public, paused (orange), 1970-01-01 00:01:00, 1970-01-01 01:00:00',
+  ]);
+});
+
+test('the table of jobs says what the exporter cannot show', async () => {
+  const about = (name, labels, value) => series(`leader_jobs_${name}`, { deployment: 'prod', ...labels }, value);
+  const notes = [
+    about('readable', { datname: 'app', schemaname: 'secret' }, 0),
+    about('attempts_readable', { datname: 'app', schemaname: 'public' }, 0),
+    about('omitted', {}, 7),
+  ];
+  const want = ['cannot read the jobs (grey)', 'cannot see failures (grey)', 'too many jobs to list (grey)'];
+  const [alone] = await open(['Scheduled jobs'], notes);
+  assert.deepEqual(cells(alone, 'State').split('; '), want);
+  const [rows] = await open(['Scheduled jobs'], [...notes, ...only('leader_job_', deployment({ jobs: { a: 'ok' } }))]);
+  assert.deepEqual(cells(rows, 'State').split('; '), [...want, 'ok (green)']);
+  assert.equal(cells(rows, 'Job', 'Schema'), '-, secret; -, public; -, -; a, public');
+});
+
 test('broken deployments come first', async () => {
   const input = [
     ...deployment({ labels: { deployment: '1000' } }),
-    ...deployment({ labels: { deployment: 'late' }, due: -10 }),
+    ...deployment({ labels: { deployment: 'late' }, due: -310 }),
+    ...deployment({ labels: { deployment: 'sick' }, failures: { invoices: 1 } }),
     ...deployment({ labels: { deployment: 'split' }, terms: { a: always, b: always } }),
   ];
   const [fleet] = await show([firstScreen(boards[1])], input, { hasRules: false });
-  assert.equal(cells(fleet['Who leads'], 'Deployment'), 'split; late; 1000');
+  assert.equal(cells(fleet['Who leads'], 'Deployment'), 'split; late; sick; 1000');
 });
 
 test('an election without a leader comes first', async () => {

@@ -10,9 +10,12 @@ export const healthy = {
   Standbys: '2 (green)',
   Gaps: '0 (green)',
   Overlaps: '0 (green)',
+  'Failing work': 'none (green)',
   'Overdue work': 'none (green)',
   'Firing alerts': 'none (green)',
   'Current term': 'a, yes (green)',
+  'Scheduled jobs': 'No exporter reports jobs: there are none, or it is too old, has "jobs: none", or is not scraped.',
+  'fleet: failing work, in the table': 'none (green), 0 (plain)',
   'fleet: all, with one leader': '1 (plain), 1 (plain)',
   'fleet: none, several, not scraped, no lock': '0 (green), 0 (green), 0 (green), 0 (green)',
   'fleet: holder, leaders, lock, exporter': 'a, 1 leader (green), held (green), up (green)',
@@ -30,6 +33,8 @@ const leaderless = {
   Leader: 'no leader (red)',
   'Leaders now': 'no leader (red)',
   Standbys: '3 (green)',
+  'Failing work': unknown,
+  'fleet: failing work, in the table': `${unknown}, ${unknown}`,
   'Overdue work': unknown,
   'Firing alerts': 'BackgroundLeaderMissing (red)',
   'Current term': 'nobody, no (red)',
@@ -38,6 +43,16 @@ const leaderless = {
   'fleet: holder, leaders, lock, exporter': 'nobody, no leader (red), free (red), up (green)',
   'fleet: gaps, overlaps, overdue, alerts': `0 (plain), 0 (plain), ${unknown}, 1 (red)`,
 };
+
+const unwatched = {
+  'Failing work': 'loops and workers are not watched (grey)',
+  'fleet: failing work, in the table': `loops and workers of some deployments are not watched (grey), ${unknown}`,
+};
+
+const failing = (name) => ({
+  'Failing work': `${name} (red)`,
+  'fleet: failing work, in the table': `${name} (red), 1 (red)`,
+});
 
 export const states = {
   healthy: {},
@@ -99,15 +114,37 @@ export const states = {
     Leader: 'no replica is scraped (red)',
     'Leaders now': unknown,
     Standbys: unknown,
+    ...unwatched,
     'Current term': `unknown, ${unknown}`,
     'fleet: all, with one leader': '1 (plain)',
     'fleet: none, several, not scraped, no lock': '1 (red)',
     'fleet: holder, leaders, lock, exporter': `unknown, ${unknown}, ${unknown}, ${unknown}`,
   },
   'work overdue, before its alert': {
-    given: { due: -10 },
+    given: { due: -310 },
     'Overdue work': 'invoices (red)',
     'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 1 (red), 0 (plain)',
+  },
+  'a failing loop, before its alert': { given: { failures: { invoices: 3 } }, ...failing('invoices') },
+  'a failing job that both witnesses see': {
+    given: { failures: { backup: 3 }, jobs: { audit: 'ok', backup: 'failing' } },
+    ...failing('backup'),
+    'Scheduled jobs': 'backup, failing (red); audit, ok (green)',
+  },
+  'a job that crashes its process': {
+    given: { jobs: { backup: 'interrupted' } },
+    ...failing('backup'),
+    'Scheduled jobs': 'backup, interrupted (red)',
+  },
+  'a job that the leader lacks': {
+    given: { jobs: { backup: 'overdue' } },
+    'Overdue work': 'backup (red)',
+    'Scheduled jobs': 'backup, overdue (red)',
+    'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 1 (red), 0 (plain)',
+  },
+  'a paused job': {
+    given: { jobs: { audit: 'running', backup: 'paused' } },
+    'Scheduled jobs': 'backup, paused (orange); audit, running (green)',
   },
   'no rules': {
     given: { hasRules: false },
