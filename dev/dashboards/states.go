@@ -81,7 +81,7 @@ func jobStates() []state {
 		{2, "interrupted", red},
 		{3, "overdue", red},
 		{4, "paused", orange},
-		{5, "running", green},
+		{5, "running", blue},
 		{6, "ok", green},
 	}
 }

@@ -195,7 +195,7 @@ test("the plugin's dashboard colours the state of each job, and shows names as t
     '<b>x</b>, interrupted (red), 1e3, -',
     '007, overdue (red), -, -',
     'mail, paused (orange), -, 2262-01-01 00:00:00',
-    'backup, running (green), api-3, -',
+    'backup, running (blue), api-3, -',
     'cleanup, ok (green), api-1, -',
     'digest, of a newer exporter (grey), -, -',
   ]);

@@ -144,7 +144,7 @@ export const states = {
   },
   'a paused job': {
     given: { jobs: { audit: 'running', backup: 'paused' } },
-    'Scheduled jobs': 'backup, paused (orange); audit, running (green)',
+    'Scheduled jobs': 'backup, paused (orange); audit, running (blue)',
   },
   'no rules': {
     given: { hasRules: false },
