@@ -23,8 +23,56 @@
 // A deployment can have several elections. The label election has their names, both on the replicas' metrics and on the
 // exporter's. It is absent for the default election.
 //
+// # Waits
+//
+// A page waits longer than a healthy handover can look like a fault. A new leader takes over within 5 check intervals,
+// an old one stops within 2, and Prometheus sees either a scrape interval plus the scrape timeout later. Most rules
+// look back two scrape intervals plus the timeout, so one failed scrape resolves nothing. The shipped rules still work
+// with a scrape every 85 seconds.
+//
+// The tickets about the holder and the exporter wait longer than BackgroundLeaderMissing, so that it can mute them. It
+// does not mute LeaderExporterHistoryNotSaved, which is a separate fault.
+//
+// # Page or ticket
+//
+// The figures are those of the shipped rules. A gap or an overlap that is measured as 340 seconds or more has paged,
+// and opens no ticket. A shorter one can do both, and several within a few minutes share one ticket. A gap in the first
+// minutes after planned downtime opens none.
+//
+// An overlap pages once the same two replicas have led for 135 seconds. The last sample of a replica that disappears
+// counts for a while, so the page can arrive after the overlap.
+//
+// Leaders count as crashing if none has led for a whole minute within the last four. So after a long gap the page lasts
+// until the new leader has led for a minute, and it can come and go if each leader crashes just after that. A replica
+// that loses and regains the lock without restarting opens only the tickets for gaps and flapping.
+//
+// # Gaps and overlaps that go unnoticed
+//
+// "make test-episodes" causes gaps and overlaps with real processes, and prints each length beside that in the alert.
+// The replicas report when their terms began and ended, by the database's clock and to within a few milliseconds:
+//
+//   - The rules see only the last handover before each scrape, and nothing after a process's last scrape.
+//   - They count only time in which certainly no replica led. A replica that started or disappeared around a gap might
+//     have led, so they report a shorter gap or none.
+//   - They compute no gaps while any replica lacks these times, and for 12 minutes after it has gone. Without staleness
+//     markers, they compute none for 5 minutes after any replica has gone.
+//
+// The exporter publishes the length of one gap:
+//
+//   - A second gap replaces it if it is longer, or ends more than six check intervals later. A healthy handover
+//     replaces it only after five minutes.
+//   - A new exporter misses a leader that is cut off during the first check interval, unless check_interval is set.
+//   - On a server with many locks, the rules trust the last read that found a leader until one finds the lock free, or
+//     for up to an hour. They prefer the replicas' metrics.
+//
 // # Limits
 //
+// docs/alerts.md lists the blind spots that operators need to know. These remain:
+//
+//   - A Ticker forgets its last success at a restart, so BackgroundLoopOverdue searches the last 26 hours for it, at
+//     one sample a minute. It can miss a success in a replica's last minute, and then fires although the work was done.
+//   - If a Ticker with a long period fails and its replica is replaced, BackgroundLoopOverdue takes the place of
+//     BackgroundLoopFailing.
 //   - The rules count the replicas that claim to lead, but do not compare them with the lock holder. They miss a single
 //     replica that claims to lead while another one holds the lock.
 //   - The rules tell replicas apart by the label instance.

@@ -7,21 +7,21 @@ import (
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/alerts"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// With either rule for planned downtime in docs/alerts.md, no alert fires while the deployment is scaled to zero.
+// With either rule for planned downtime in the manual, no alert fires while the deployment is scaled to zero.
 // The times of promtool's tests begin at midnight UTC.
 func TestDocumentedRulesForPlannedDowntimeWork(t *testing.T) {
 	t.Parallel()
-	content, err := os.ReadFile("../docs/alerts.md")
-	if err != nil {
-		t.Fatal(err)
+	scaled := manual.Block(t, "yaml", "record: background_leader_planned_downtime")
+	_, page := manual.Page(t, scaled)
+	nightly := regexp.MustCompile("`(\\(hour\\(\\).*)`").FindStringSubmatch(page)
+	if nightly == nil {
+		t.Fatal("the page has no expression for the night")
 	}
-	documented := regexp.MustCompile("(?s)```yaml\n(groups:.*?)```").FindAllStringSubmatch(string(content), -1)
-	if len(documented) == 0 {
-		t.Fatal("the document has no rule file")
-	}
+	documented := []string{scaled, regexp.MustCompile(`expr: .*`).ReplaceAllLiteralString(scaled, "expr: "+nightly[1])}
 	const test = `
 rule_files: [planned.yaml, ` + shipped + `]
 evaluation_interval: 15s
@@ -36,14 +36,14 @@ tests:
 	for _, rules := range documented {
 		dir := t.TempDir()
 		for name, content := range map[string]string{
-			"planned.yaml": rules[1], shipped: mustRules(t, alerts.Params{}), "test.yaml": test,
+			"planned.yaml": rules, shipped: mustRules(t, alerts.Params{}), "test.yaml": test,
 		} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if out, err := rig.Promtool(t, "test", "rules", filepath.Join(dir, "test.yaml")); err != nil {
-			t.Errorf("with\n%s%v\n%s", rules[1], err, out)
+			t.Errorf("with\n%s%v\n%s", rules, err, out)
 		}
 	}
 }

@@ -33,7 +33,7 @@ const (
 	step formula = "0.25 S"
 
 	// takeover is how long Prometheus may see no leader although the election works. After a power failure, a new leader
-	// takes over within 5 check intervals (docs/leader.md, Bounds). The next scrape ends up to S + T later.
+	// takes over within 5 check intervals (see docs/leader.md). The next scrape ends up to S + T later.
 	takeover formula = "max(10 CI + S + T, 2 S)"
 
 	// afterPage is the wait of a ticket that BackgroundLeaderMissing mutes. The page must come first.

@@ -1,13 +1,13 @@
 package alerts_test
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"text/template"
 
 	"github.com/plexsphere/leader-exporter/alerts"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 )
 
 // chart is the data that Helm passes to a template.
@@ -18,18 +18,15 @@ type files map[string]string
 // Get returns the content of a file.
 func (f files) Get(name string) string { return f[name] }
 
-// Helm templates and Prometheus annotations use the same syntax. The template in the reference prints the rules
+// Helm templates and Prometheus annotations use the same syntax. The template in the manual prints the rules
 // unchanged. If you use the rules themselves as a template, Helm reports an error instead of changing them silently.
 func TestHelmTemplatePrintsRulesUnchanged(t *testing.T) {
 	rules, err := alerts.Rules(alerts.Params{Format: alerts.FormatPrometheusRule})
 	if err != nil {
 		t.Fatal(err)
 	}
-	content, err := os.ReadFile("../docs/alert-reference.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	shown := regexp.MustCompile(`(?m)^\{\{ \.Files\.Get "(.*)" \}\}$`).FindStringSubmatch(string(content))
+	_, content := manual.Page(t, `{{ .Files.Get "background-leader`)
+	shown := regexp.MustCompile(`(?m)^\{\{ \.Files\.Get "(.*)" \}\}$`).FindStringSubmatch(content)
 	if shown == nil {
 		t.Fatal("the document shows no template")
 	}
