@@ -182,7 +182,7 @@ func TestRolesNeedNoMoreThanDocumented(t *testing.T) {
 	server := pgtest.Database(t).Server
 	for _, sql := range []string{
 		"CREATE DATABASE plexsphere",
-		"CREATE ROLE plexsphere LOGIN", "CREATE ROLE leader_exporter LOGIN", "CREATE ROLE stranger LOGIN",
+		"CREATE ROLE plexsphere LOGIN", `CREATE ROLE "leader-exporter" LOGIN`, "CREATE ROLE stranger LOGIN",
 		manual.Block(t, "sql", "REVOKE CONNECT"),
 	} {
 		if err := server.Exec(t.Context(), "postgres", sql); err != nil {
@@ -204,7 +204,7 @@ func TestRolesNeedNoMoreThanDocumented(t *testing.T) {
 	defer stop()
 	running.Go(func() { _ = elector.Run(ctx) }) // nil, as its second call is its only error
 	pgtest.Eventually(t, 30*time.Second, "a replica leads", func() (bool, string) { return elector.IsLeader(), "" })
-	shell(t, "make build\nbin/leader-exporter check", "LEADER_EXPORTER_DSN="+as("leader_exporter"))
+	shell(t, "make build\nbin/leader-exporter check", "LEADER_EXPORTER_DSN="+as("leader-exporter"))
 	if _, err := pgconn.Connect(t.Context(), as("stranger")); err == nil || !strings.Contains(err.Error(), "42501") {
 		t.Errorf("another role connects: %v", err)
 	}
