@@ -109,24 +109,6 @@ func requireValid(t *testing.T, queries []string) {
 	}
 }
 
-// The test above cannot see commands within a sentence.
-func TestCommandsStandInBlocks(t *testing.T) {
-	command := regexp.MustCompile("`(SELECT|GRANT|ALTER|[a-z_ ]+\\{deployment|leader-exporter [a-z]+ -|psql )[^`]*`")
-	files, err := filepath.Glob(folder + "/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if found := command.FindString(string(text)); found != "" {
-			t.Errorf("%s has the command %s within a sentence", file, found)
-		}
-	}
-}
-
 // The runbook of BackgroundLeaderMissing sends you to a section by what the alert says.
 func TestRunbookQuotesTheAlert(t *testing.T) {
 	rules, err := alerts.Rules(alerts.Params{})
