@@ -45,7 +45,7 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 		return err
 	}
 	defer func() { _ = b.template.Remove() }()
-	stamp, about, err := b.machine(ctx)
+	about, err := b.machine(ctx)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		b.logf("measured %s in %v", p.name, time.Since(begin).Round(time.Second))
-		if err := b.report(p.name, table(b.rows)+"\n"+stamp); err != nil {
+		if err := b.report(p.name, table(b.rows)); err != nil {
 			return err
 		}
 		b.rows = nil

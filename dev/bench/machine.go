@@ -13,37 +13,37 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// machine returns a line with the date, the commit and the processor, and the versions of everything measured.
-func (b *bench) machine(ctx context.Context) (stamp, about string, err error) {
+// machine returns a paragraph with the date, the commit, the machine, and the versions of everything measured.
+func (b *bench) machine(ctx context.Context) (string, error) {
 	var name unix.Utsname
 	if err := unix.Uname(&name); err != nil {
-		return "", "", err
+		return "", err
 	}
 	var info unix.Sysinfo_t
 	if err := unix.Sysinfo(&info); err != nil {
-		return "", "", err
+		return "", err
 	}
 	server, err := b.server(ctx, 0)
 	if err != nil {
-		return "", "", err
+		return "", err
 	}
 	defer func() { _ = server.Close() }()
 	conn, err := connect(ctx, server, "bench")
 	if err != nil {
-		return "", "", err
+		return "", err
 	}
 	defer conn.Close(ctx)
 	var postgres string
 	if err := conn.QueryRow(ctx, "SHOW server_version").Scan(&postgres); err != nil {
-		return "", "", err
+		return "", err
 	}
 	commit, err := exec.CommandContext(ctx, "git", "-C", b.root, "describe", "--always", "--dirty").Output()
 	if err != nil {
-		return "", "", fmt.Errorf("git describe: %w", err)
+		return "", fmt.Errorf("git describe: %w", err)
 	}
-	stamp = fmt.Sprintf("%s, at %s, on %d CPUs (%s).\n", time.Now().UTC().Format(time.DateOnly),
+	stamp := fmt.Sprintf("Measured on %s, at commit %s, on %d CPUs (%s),\n", time.Now().UTC().Format(time.DateOnly),
 		strings.TrimSpace(string(commit)), runtime.NumCPU(), cpuModel())
-	return stamp, fmt.Sprintf("The latest run had %d MiB of memory, Linux %s, %s,\n"+
+	return stamp + fmt.Sprintf("with %d MiB of memory, Linux %s, %s,\n"+
 		"PostgreSQL %s, prometheus-sql-exporter %s,\nprometheus-postgres-exporter %s and client-go %s.\n",
 		info.Totalram*uint64(info.Unit)>>20,
 		unix.ByteSliceToString(name.Release[:]), runtime.Version(), postgres, packageVersion(ctx, "prometheus-sql-exporter"),

@@ -78,7 +78,7 @@ func parts() []part {
 		{"loss", measureLoss},
 		{"exporters", measureExporters},
 		{"memory", measureMemory},
-		{"jobs", measureJobs},
+		{"reading", measureJobs},
 		{"history", measureHistory},
 		{"hostile", measureHostile},
 		{"scale", measureScale},
