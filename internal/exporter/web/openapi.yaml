@@ -228,7 +228,7 @@ components:
       description: A scheduled job. Times come from the server's clock. The API never has the text of an error.
       type: object
       additionalProperties: false
-      required: [target, datname, lock, key, name, spec, zone, state, running, failures, next_due]
+      required: [target, datname, schema, lock, key, name, spec, zone, state, running, failures, next_due]
       properties:
         target: {type: string}
         datname: {type: string}
@@ -258,7 +258,7 @@ components:
       description: Why jobs of a target are missing, or why their state is uncertain.
       type: object
       additionalProperties: false
-      required: [target, datname, error]
+      required: [target, datname, schema, error]
       properties:
         target: {type: string}
         datname: {type: string, description: The database. Empty if it is unknown.}
