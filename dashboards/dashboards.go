@@ -1,6 +1,24 @@
 // Package dashboards has two Grafana dashboards: an overview of all deployments, and the details of one deployment.
 //
-// The code in dev/dashboards generates them.
+// The code in dev/dashboards generates them. They accept classic and native histograms.
+//
+// # Errors of the totals
+//
+// When the replicas report a gap or an overlap, a recorded series shows its length for about three minutes. The
+// dashboards count these peaks, up to a scrape and an evaluation interval after the end. For overlaps as for gaps:
+//
+//   - Two within three minutes can count as one, with too low a total length, unless the exporter saw both.
+//   - One is missed if the leader changes again before the next scrape.
+//   - One that ended up to three minutes before the time range is not counted, but can appear as the longest.
+//   - Prometheus extrapolates, so total lengths are up to 5 % too high in five minutes, and 0.4 % in an hour.
+//
+// The dashboards add up exporters that follow each other, and count a gap once if several watch at the same time:
+//
+//   - A gap can count twice if a second exporter ran beside the first for less than 7 minutes.
+//   - Totals can be too low if exporters were replaced and their number changed within the time range. "Unknown time"
+//     can be too low if several were replaced.
+//   - The exporter publishes the length of one gap. "Longest gap" and the graph miss a gap that only it saw if the
+//     leader changes again within one step, and a longer gap ended before the time range.
 package dashboards
 
 import _ "embed" // of the dashboards

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 )
 
 // The dashboards link to each other.
@@ -26,7 +28,7 @@ func TestLinksExist(t *testing.T) {
 	}
 }
 
-// The provisioning files define a data source that the dashboards can use, and the folder that docs/dashboards.md
+// The provisioning files define a data source that the dashboards can use, and the folder that the manual
 // names.
 func TestProvisioningMatchesDashboards(t *testing.T) {
 	var sources struct {
@@ -61,13 +63,10 @@ func TestProvisioningMatchesDashboards(t *testing.T) {
 	if providers.APIVersion != 1 || len(providers.Providers) != 1 || providers.Providers[0].Type != "file" {
 		t.Fatalf("providers %+v", providers)
 	}
-	content, err := os.ReadFile("../docs/dashboards.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	commands := manual.Block(t, "sh", "cp dashboards/*.json ")
 	if path := providers.Providers[0].Options["path"]; path == "" ||
-		!strings.Contains(string(content), "cp dashboards/*.json "+path+"/\n") {
-		t.Errorf("the provider reads %q, which docs/dashboards.md does not fill", path)
+		!strings.Contains(commands, "cp dashboards/*.json "+path+"/\n") {
+		t.Errorf("the provider reads %q, which the manual does not fill", path)
 	}
 }
 
