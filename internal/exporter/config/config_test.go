@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
@@ -321,15 +322,7 @@ func TestEnvironmentSelectsElection(t *testing.T) {
 }
 
 func TestExampleInTheDocumentationIsValid(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/configuration.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(text), "```yaml\n")
-	shown, _, found := strings.Cut(rest, "```")
-	if !found {
-		t.Fatal("docs/configuration.md shows no file")
-	}
+	shown := manual.Block(t, "yaml", "password_file: /run/secrets/monitor")
 	c, err := config.Load(write(t, strings.ReplaceAll(shown, "/run/secrets/monitor", write(t, "secret"))))
 	if err != nil || len(c.Targets) != 1 || len(c.Targets[0].Locks) != 1 ||
 		c.Targets[0].Locks[0].Key != lockkey.BackgroundLeader() {

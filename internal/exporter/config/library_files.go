@@ -11,7 +11,8 @@ import (
 )
 
 // CheckPrometheusFile checks a YAML file before a library of Prometheus reads it: its syntax, its limits, and the files
-// that it names. It leaves the keys, pipes and missing files to the library.
+// that it names. It leaves the keys, pipes and missing files to the library. The exporter checks the file of
+// --web.config.file only when it starts, although the library reads it again later.
 func CheckPrometheusFile(path string) error {
 	if !input.CanReread(path) {
 		return nil
