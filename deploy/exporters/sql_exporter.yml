@@ -14,7 +14,7 @@
 jobs:
   - name: leader
     interval: 15s
-    connections: ["postgres://leader_exporter@db.example.com/app?sslmode=verify-full"]
+    connections: ["postgres://leader-exporter@db.example.com/app?sslmode=verify-full"]
     queries:
       - name: leader_lock_up
         help: 1 if the server answers.

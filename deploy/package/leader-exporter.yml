@@ -16,6 +16,6 @@ targets:
 
   # A server on the network. The file contains only the password.
   # - name: prod
-  #   dsn: postgres://leader_exporter@db.example.com/app?sslmode=verify-full
+  #   dsn: postgres://leader-exporter@db.example.com/app?sslmode=verify-full
   #   password_file: /etc/leader-exporter/password
   #   labels: {deployment: prod}

@@ -75,7 +75,7 @@ func TestDemoOfGettingStarted(t *testing.T) {
 
 func TestInstalledExporterServesMetrics(t *testing.T) {
 	t.Parallel()
-	const shown = "postgres://leader_exporter:change%20me@db.example.com/app?sslmode=verify-full"
+	const shown = "postgres://leader-exporter:change%20me@db.example.com/app?sslmode=verify-full"
 	script := replace(t, manual.Block(t, "sh", "export LEADER_EXPORTER_DSN='"+shown), shown, pgtest.Database(t).DSN)
 	address, err := freeport.Address()
 	if err != nil {

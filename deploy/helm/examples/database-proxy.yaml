@@ -1,5 +1,5 @@
 # A proxy beside the exporter logs in to a cloud database as the pod's service account. The connection string in the
-# Secret names the proxy's socket: host=/sockets dbname=app user=leader_exporter
+# Secret names the proxy's socket: host=/sockets dbname=app user=leader-exporter
 serviceAccount:
   create: true
   annotations: {iam.gke.io/gcp-service-account: leader-exporter@example.iam.gserviceaccount.com}

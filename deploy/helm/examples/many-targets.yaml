@@ -11,7 +11,7 @@ config:
         - {election: reports}
     - name: billing
       dsn: >-
-        host=billing-db.prod.svc dbname=billing user=leader_exporter
+        host=billing-db.prod.svc dbname=billing user=leader-exporter
         sslmode=verify-full sslrootcert=/run/secrets/billing-db/ca.crt
       password_file: /run/secrets/billing-db/password
       labels: {deployment: "$(POD_NAMESPACE)/billing"}

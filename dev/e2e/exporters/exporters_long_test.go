@@ -236,7 +236,7 @@ func setTrap(t *testing.T, db *pgtest.DB) {
 func TestLongOtherExportersShowTheLeader(t *testing.T) {
 	for name, startExporter := range map[string]func(t *testing.T, dsn string) (address string){
 		"sql_exporter.yml": func(t *testing.T, dsn string) string {
-			const shown = "postgres://leader_exporter@db.example.com/app?sslmode=verify-full"
+			const shown = "postgres://leader-exporter@db.example.com/app?sslmode=verify-full"
 			config := strings.NewReplacer(shown, dsn, "interval: 15s", "interval: 1s").Replace(read(t, "sql_exporter.yml"))
 			return start(t, "LOGLEVEL=error", "prometheus-sql-exporter", "-config.file="+write(t, "sql_exporter.yml", config),
 				"-web.listen-address=")
