@@ -102,11 +102,12 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 
 # These tests compare a generated file with its source, and write it with -update.
 GENERATORS = -vet=off -count=1 -run '^Test(Shipped.*|Documentation.*|.*Chart.*|ExampleConfig|OpenAPIFile.*)$$'
-GENERATING = ./alerts ./api ./collector ./deploy/prometheus ./internal/exporter/config ./internal/exporter/jobs
+GENERATING = ./alerts ./api ./background ./cmd/leader-exporter ./collector ./deploy/prometheus ./internal/exporter/jobs
 
+# -p 1, because several packages write to the same page.
 .PHONY: generate verify
 generate: ## Write the rule files, dashboards, manifests and tables of the docs from their sources
-	@$(GO) test $(GENERATORS) $(GENERATING) -update
+	@$(GO) test -p 1 $(GENERATORS) $(GENERATING) -update
 	@$(GO) -C dev test $(GENERATORS) ./dashboards -update
 	@dev/tools/manifests.sh write
 

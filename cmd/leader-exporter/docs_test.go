@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"os"
 	"os/exec"
@@ -9,8 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/golden"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -29,39 +33,57 @@ func document(t *testing.T, page, language string) (text string, blocks []string
 	return string(content), blocks
 }
 
-func TestDocumentationHasExactlyTheExistingFlags(t *testing.T) {
-	text, _ := document(t, "command-line.md", "")
-	there := make(map[string]bool)
+// "make generate" writes these tables from the help texts.
+func TestDocumentationHasEachCommandAndFlag(t *testing.T) {
 	root := new(program).newRoot(t.Context())
-	commands := append(root.Commands(), root)
+	golden.RequireInManual(t, "commands", "| command | does |\n|---|---|\n"+commandRows(root))
+	golden.RequireInManual(t, "flags-of-all", flagTable(root.PersistentFlags()))
 	for _, cmd := range root.Commands() {
-		commands = append(commands, cmd.Commands()...)
-	}
-	for _, cmd := range commands {
-		if !cmd.Hidden && !regexp.MustCompile("`"+cmd.CommandPath()+"( NAME)?`").MatchString(text) {
-			t.Errorf("docs/command-line.md does not name the command %s", cmd.Name())
+		flags := cmd.LocalNonPersistentFlags()
+		for _, sub := range cmd.Commands() {
+			flags.AddFlagSet(sub.LocalNonPersistentFlags())
 		}
-		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
-			there[flag.Name] = true
-			if !strings.Contains(text, "`--"+flag.Name+"`") {
-				t.Errorf("docs/command-line.md does not name --%s", flag.Name)
-			}
-		})
-	}
-	for _, match := range regexp.MustCompile(`--([a-z][a-z.-]+[a-z])`).FindAllStringSubmatch(text, -1) {
-		if !there[match[1]] {
-			t.Errorf("docs/command-line.md names --%s, which is not there", match[1])
+		if cmd.IsAvailableCommand() && flags.HasAvailableFlags() {
+			golden.RequireInManual(t, "flags-of-"+cmd.Name(), flagTable(flags))
 		}
 	}
+}
+
+// commandRows returns a row for each command below parent.
+func commandRows(parent *cobra.Command) string {
+	var rows strings.Builder
+	for _, cmd := range parent.Commands() {
+		if cmd.IsAvailableCommand() {
+			fmt.Fprintf(&rows, "| `%s %s` | %s |\n%s", parent.CommandPath(), cmd.Use, cmd.Short, commandRows(cmd))
+		}
+	}
+	return rows.String()
+}
+
+// flagTable returns a table of the flags. A help text that states its own default ends in "Default: …".
+func flagTable(flags *pflag.FlagSet) string {
+	code := regexp.MustCompile(`(?:--[a-z]|\B/[a-z-]+/|\[::1\])\S*[\w/]|\w+=\S*[\w"]`) // flags, paths and settings
+	table := "| flag | default | meaning |\n|---|---|---|\n"
+	flags.VisitAll(func(flag *pflag.Flag) {
+		_, usage := pflag.UnquoteUsage(flag)
+		usage = regexp.MustCompile(`https://\S+`).ReplaceAllString(usage, "<$0>")
+		meaning, standard, _ := strings.Cut(code.ReplaceAllString(usage, "`$0`"), " Default: ")
+		if value := strings.Trim(flag.DefValue, "[]"); standard == "" && value != "" && value != "false" {
+			standard = "`" + value + "`"
+		}
+		if !flag.Hidden {
+			table += fmt.Sprintf("| `--%s` | %s | %s |\n", flag.Name, strings.TrimSuffix(standard, "."), meaning)
+		}
+	})
+	return table
 }
 
 // The test creates the documented role, and sends the documented requests.
 func TestDocumentedRoleAndRequestsWork(t *testing.T) {
 	db := pgtest.Database(t)
-	_, statements := document(t, "install.md", "sql")
 	admin := db.Connect(t)
 	role := db.Name + "_watcher"
-	create := strings.ReplaceAll(strings.Join(statements, ""), "leader_exporter", role)
+	create := strings.ReplaceAll(manual.Block(t, "sql", "CREATE ROLE"), "leader-exporter", role)
 	if _, err := admin.Exec(t.Context(), create); err != nil {
 		t.Fatal(err)
 	}
@@ -75,12 +97,31 @@ func TestDocumentedRoleAndRequestsWork(t *testing.T) {
 		`leader_lock_holder_heartbeat_age_seconds{`,
 	})
 
-	_, requests := document(t, "http-api.md", "sh")
+	requests := manual.Blocks(t, "sh", "http://127.0.0.1:18861/api/v1/")
 	script := strings.ReplaceAll(strings.Join(requests, ""), "http://127.0.0.1:18861", e.url)
 	out, err := exec.CommandContext(t.Context(), "sh", "-e", "-c", script).CombinedOutput()
 	for _, want := range []string{`{"locks":[{"target":"default"`, `{"terms":[`} {
 		if err != nil || !strings.Contains(string(out), want) {
 			t.Errorf("%v, or no %s in\n%s", err, want, out)
 		}
+	}
+}
+
+// The documented command finds a service that takes a lock itself, under the name that the shipped rules expect.
+func TestDocumentedCheckFindsAServiceWithoutTheLibrary(t *testing.T) {
+	db := pgtest.Database(t)
+	const lock = "SET application_name = 'python-1'; SELECT pg_advisory_lock(42)"
+	if _, err := db.Connect(t).Exec(t.Context(), lock); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	shown := manual.Block(t, "sh", "export LEADER_EXPORTER_KEY=42 LEADER_EXPORTER_CHECK_INTERVAL")
+	for _, match := range regexp.MustCompile(`(\w+)=(\S+)`).FindAllStringSubmatch(shown, -1) {
+		t.Setenv(match[1], match[2])
+	}
+	var out strings.Builder
+	code := run(t.Context(), []string{"check"}, &out, &out)
+	if code != exitOK || !regexp.MustCompile(` background-leader +42 +held +\d+ +python-1 `).MatchString(out.String()) {
+		t.Errorf("exit code %d:\n%s", code, &out)
 	}
 }

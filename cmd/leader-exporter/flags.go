@@ -24,7 +24,7 @@ func (p *program) declareFlags(root *cobra.Command) {
 	flags.Var((*duration)(&p.targets.PollTimeout), "poll.timeout", fmt.Sprintf("Time that one poll may take, including "+
 		"the connection. Default: poll_timeout in the file, or %v.", lockwatch.DefaultPollTimeout))
 	flags.Float64Var(&p.targets.MaxDutyCycle, "poll.max-duty-cycle", lockwatch.DefaultMaxDutyCycle,
-		"Share of time that a server may spend on reading pg_locks. If that is slow, the exporter reads less often.")
+		"Share of its time that a server may spend on reading pg_locks. 0.02 is 2 %.")
 	flags.StringVar(&p.history.Path, "history.path", "",
 		"History `file`. Without one, the history is lost when the exporter stops.")
 	p.history.Retention = 90 * 24 * time.Hour
@@ -36,11 +36,10 @@ func (p *program) declareFlags(root *cobra.Command) {
 		WebConfigFile: flags.String("web.config.file", "", "The `file` that enables TLS or authentication. See: "+
 			"https://github.com/prometheus/exporter-toolkit/blob/master/docs/web-configuration.md"),
 		WebSystemdSocket: flags.Bool("web.systemd-socket", false,
-			"Use systemd socket activation listeners instead of port listeners (Linux only)."),
+			"Listen on a socket that systemd passes, in place of --web.listen-address."),
 	}
 	flags.StringVar(&p.web.ProbeAddress, "web.probe-address", "", "The `address` that serves only /-/healthy and "+
-		"/-/ready, without TLS and passwords. Kubernetes needs it for probes if --web.config.file requires a password or a "+
-		"client certificate.")
+		"/-/ready, without the TLS and passwords of --web.config.file, for health checks that have no credentials.")
 	flags.BoolVar(&p.lifecycle, "web.enable-lifecycle", false,
 		"Allow POST /-/reload, which reloads the configuration as SIGHUP does.")
 	flags.BoolVar(&p.pprof, "web.enable-pprof", false, "Serve profiles of this process below /debug/pprof/.")

@@ -45,7 +45,7 @@ func (p *program) newJobs() *cobra.Command {
 	list := c.newCommand("list", "List the scheduled jobs. This is the default.", c.list)
 	p.declareOutput(list, "table")
 	pause := c.newCommand("pause NAME", "Keep a job from starting for a while.", c.pause)
-	pause.Flags().Var(&c.pauseFor, "for", "How long the pause lasts, such as 30m or 7d.")
+	pause.Flags().Var(&c.pauseFor, "for", "How long a pause lasts, such as 30m or 7d.")
 	commands := []*cobra.Command{
 		list,
 		c.newCommand("run NAME", "Make the leader run a job now.", c.runNow),
@@ -93,8 +93,10 @@ func (c *jobsCommand) newCommand(use, short string, do func(context.Context) err
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&c.target, "target", "", "The `name` of the target, if the configuration has several.")
-	flags.StringVar(&c.datname, "datname", "", "The `database` of the jobs. Default: where the leader is.")
-	flags.StringVar(&c.job.Schema, "schema", "", "The `schema` of the jobs' tables. Default: the only one that has them.")
+	flags.StringVar(&c.datname, "datname", "", "The `database` of the jobs. Default: the configured one, or that of "+
+		"the leader if it has no jobs.")
+	flags.StringVar(&c.job.Schema, "schema", "", "The `schema` of the jobs' tables. Default: jobs.schema in the file, "+
+		"or the only one that has them.")
 	return cmd
 }
 

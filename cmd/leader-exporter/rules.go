@@ -17,23 +17,25 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 	flags.Var((*duration)(&r.CheckInterval), "check-interval",
 		"Check interval of the replicas. Default: the longest one in the configuration, or 5s.")
 	flags.Var((*duration)(&r.ScrapeInterval), "scrape-interval",
-		"Longest interval at which Prometheus scrapes replicas and exporter. A shorter one makes alerts quicker. "+
-			"Default: 1m.")
+		"Longest interval at which Prometheus scrapes replicas and exporter, up to 2m. A shorter one makes alerts "+
+			"quicker. Default: 1m.")
 	flags.Var((*duration)(&r.ScrapeTimeout), "scrape-timeout",
 		"How long a scrape may take. Default: 10s, or --scrape-interval if that is shorter.")
 	flags.Var((*duration)(&r.EvaluationInterval), "evaluation-interval",
-		"How often Prometheus evaluates the alerts that page. Default: 15s, or 20s with --format=grafana.")
+		"How often Prometheus evaluates the alerts that page. Grafana needs a multiple of 10s. "+
+			"Default: 15s, or 20s with --format=grafana.")
 	flags.Var((*duration)(&r.GroupWait), "group-wait",
 		"The group_wait of Alertmanager. Warnings about gaps and overlaps last ten times as long. Default: 30s.")
 	flags.Var((*duration)(&r.EpisodeThreshold), "episode-threshold",
-		"Warn only of gaps and overlaps that last longer than this. Default: 1.1 check intervals.")
+		"Warn only of gaps and overlaps that last longer than this. It must be at least one check interval. "+
+			"Default: 1.1 check intervals.")
 	flags.StringSliceVar(&r.GroupBy, "group-by", nil,
 		"The `label` that identifies a deployment. You can repeat the flag. Default: deployment.")
 	flags.StringVar(&r.Selector, "selector", "",
 		"More label `matchers` for each query, such as region=\"eu\",env=~\"prod.*\".")
 	flags.StringVar(&r.Lock, "lock", "", "The `name` of the lock that the rules cover. Default: background-leader.")
 	flags.StringVar(&r.RunbookBaseURL, "runbook-base-url", "",
-		"Folder of the runbooks. Default: this project's runbooks.")
+		"The HTTP or HTTPS `URL` of the folder with the runbooks. Default: this project's runbooks.")
 	flags.StringVar((*string)(&r.Format), "format", "", "prometheus for a rule file, prometheusrule for the Prometheus "+
 		"Operator, or grafana for a provisioning file of Grafana's own alerting. Default: prometheus.")
 	flags.StringToStringVar(&r.ResourceLabels, "resource-label", nil, "Label of the PrometheusRule, as `name=value`. The "+

@@ -48,6 +48,8 @@ selects the database:
 
 LEADER_EXPORTER_ELECTION is the name of the replicas' election, if it has one.
 LEADER_EXPORTER_KEY is the key of their lock, if they set one.
+LEADER_EXPORTER_CHECK_INTERVAL is how often their leader sends a statement, or
+none if it sends none.
 
 LEADER_EXPORTER_PASSWORD_FILE is the path of a file with the password. Both
 files are read again for each connection. LEADER_EXPORTER_PASSWORD_COMMAND is a
@@ -126,7 +128,7 @@ func (p *program) newRoot(ctx context.Context) *cobra.Command {
 	terms := newCommand("terms", "Print who led when, newest first.", p.printTerms)
 	p.declareOutput(terms, "table")
 	p.terms.declare(terms.Flags())
-	rules := newCommand("rules", "Print alert rules for Prometheus.", p.printRules)
+	rules := newCommand("rules", "Print alert rules for Prometheus, its Operator or Grafana.", p.printRules)
 	declareRules(rules.Flags(), &p.rules)
 	root.AddCommand(serve, check, watch, terms, p.newJobs(), rules, newManual())
 	return root

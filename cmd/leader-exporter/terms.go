@@ -30,13 +30,13 @@ func (o *termsOptions) declare(flags *pflag.FlagSet) {
 	flags.StringVar(&o.url, "url", "http://localhost:18861",
 		"Address of the exporter to ask. With --history.path, terms reads that file instead.")
 	flags.StringVar(&o.httpConfig, "http.config.file", "",
-		"The `file` with the HTTP client settings for that exporter, as in Prometheus.")
+		"The `file` with the login, TLS settings and proxy for the exporter, as in http_config of Prometheus.")
 	flags.StringVar(&o.query.Target, "target", "", "Print only terms on this target.")
 	flags.StringVar(&o.query.Datname, "datname", "", "Print only terms in this database.")
-	flags.StringVar(&o.query.Lock, "lock", "", "Print only terms of this lock.")
+	flags.StringVar(&o.query.Lock, "lock", "", "Print only terms of this lock, such as background-leader/billing.")
 	flags.Func("from", "Start of the period to print. Use an RFC 3339 `time`, or 24h for 24 hours ago.",
 		parseTime(&o.query.From))
-	flags.Func("to", "End of the period to print, as a `time` in the same format.", parseTime(&o.query.To))
+	flags.Func("to", "End of the period to print, as a `time` like that of --from.", parseTime(&o.query.To))
 	flags.IntVar(&o.query.Limit, "limit", 100, "Maximum number of terms to print. 0 prints all.")
 }
 
