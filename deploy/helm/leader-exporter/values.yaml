@@ -20,6 +20,8 @@ config:
       # locks: [{election: NAME}]
 
 # Existing Secrets. Each of their keys becomes a file: /run/secrets/SECRET/KEY.
+# The exporter trusts Mozilla's certificate authorities. For a private one, add --from-file=ca.crt to the command at the
+# top, and append &sslrootcert=/run/secrets/leader-exporter/ca.crt to the connection string.
 secrets: [leader-exporter]
 
 # More flags of the exporter, such as --log.format=json. All flags:
@@ -33,6 +35,7 @@ history:
   storageClassName: "" # default: that of the cluster
 
 # No image is published yet. Build and push your own, and name it here: docs/kubernetes.md
+# If the registry needs a login, name a Secret of type kubernetes.io/dockerconfigjson in imagePullSecrets.
 image:
   registry: "" # goes before the repository, or replaces ghcr.io in the default one
   repository: ghcr.io/plexsphere/leader-exporter
@@ -46,6 +49,8 @@ global:
   imagePullSecrets: [] # in addition to imagePullSecrets; both take NAME or {name: NAME}
 
 # Choose these before you install: docs/kubernetes.md#names
+# The chart shortens a name to 63 characters, and appends a hash if it has to repair an invalid one. It also does so if
+# two copies of the chart in one release would get the same name, so adding or removing a copy can rename the other.
 nameOverride: "" # replaces the chart's name in the names of objects and in the label app.kubernetes.io/name
 fullnameOverride: "" # replaces the names of objects
 namespaceOverride: "" # default: the namespace of the release
@@ -84,8 +89,9 @@ serviceAccount:
   annotations: {}
 automountServiceAccountToken: false
 
-# These meet the Pod Security Standard "restricted". To remove a field, set it to "". A context that is null as a
-# whole keeps these defaults. For OpenShift, see deploy/helm/examples/openshift.yaml.
+# These meet the Pod Security Standard "restricted". To remove a field, set it to "", because Helm 4.2 ignores null in
+# the values of a dependency. A context that is null as a whole keeps these defaults. For OpenShift, see
+# deploy/helm/examples/openshift.yaml.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65534
