@@ -102,17 +102,21 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 
 # These tests compare a generated file with its source, and write it with -update.
 GENERATORS = -vet=off -count=1 -run '^Test(Shipped.*|Documentation.*|.*Chart.*|ExampleConfig|OpenAPIFile.*)$$'
-GENERATING = ./alerts ./api ./background ./cmd/leader-exporter ./collector ./deploy/prometheus ./internal/exporter/jobs
+GENERATING = ./alerts ./api ./deploy/prometheus
+# These write the tables of flags and metrics. They run one after another, because several write to the same page.
+TABLES = -p 1 -vet=off -count=1 -run '^TestDocumentation' ./background ./cmd/leader-exporter ./collector \
+	./internal/exporter/jobs
 
-# -p 1, because several packages write to the same page.
 .PHONY: generate verify
 generate: ## Write the rule files, dashboards, manifests and tables of the docs from their sources
-	@$(GO) test -p 1 $(GENERATORS) $(GENERATING) -update
+	@$(GO) test $(GENERATORS) $(GENERATING) -update
+	@$(GO) test $(TABLES) -update
 	@$(GO) -C dev test $(GENERATORS) ./dashboards -update
 	@dev/tools/manifests.sh write
 
 verify: ## Check that "make generate" would change nothing
 	@$(GO) test $(GENERATORS) $(GENERATING)
+	@$(GO) test $(TABLES)
 	@$(GO) -C dev test $(GENERATORS) ./dashboards
 	@dev/tools/manifests.sh check
 
