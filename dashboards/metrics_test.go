@@ -14,6 +14,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/plexsphere/leader-exporter/collector"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 	"github.com/plexsphere/leader-exporter/loop"
@@ -99,13 +100,10 @@ func exported(tb testing.TB) map[string][]string {
 // the manual is generated from it.
 func jobMetrics(tb testing.TB) map[string][]string {
 	tb.Helper()
-	manual, err := os.ReadFile("../docs/metrics.md")
-	if err != nil {
-		tb.Fatal(err)
-	}
+	_, page := manual.Page(tb, "<!-- begin jobs:")
 	labels := map[string][]string{}
 	row := regexp.MustCompile("(?m)^\\| `(leader_job\\w+)` \\| `([^|]+)` \\|")
-	for _, match := range row.FindAllStringSubmatch(string(manual), -1) {
+	for _, match := range row.FindAllStringSubmatch(page, -1) {
 		labels[match[1]] = strings.Split(match[2], "`, `")
 	}
 	return labels

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -21,7 +22,6 @@ const (
 	deploy    = "../../../deploy"
 	chart     = deploy + "/helm/leader-exporter"
 	manifests = deploy + "/kubernetes/"
-	manual    = "../../../docs/kubernetes.md"
 )
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
@@ -134,10 +134,8 @@ func read(tb testing.TB, path string) string {
 // shown returns the YAML in the manual that begins with this key.
 func shown(tb testing.TB, key string) string {
 	tb.Helper()
-	_, rest, found := strings.Cut(read(tb, manual), "```yaml\n"+key)
-	if !found {
-		tb.Fatalf("%s shows no %s", manual, key)
-	}
+	_, page := manual.Page(tb, "```yaml\n"+key)
+	_, rest, _ := strings.Cut(page, "```yaml\n"+key)
 	block, _, _ := strings.Cut(rest, "```")
 	return key + block
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -33,7 +34,8 @@ func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 	}
 	inPod := regexp.MustCompile(`(echo .*\|\s+)?kubectl -n YOUR-EXPORTER-NAMESPACE exec (?:-i )?` +
 		`deploy/leader-exporter -- (?:\\\n +)?` + "/usr/bin/leader-exporter( [^`\n]+)")
-	for _, file := range append(files, manual) {
+	page, _ := manual.Page(t, "check --config.file=/dev/stdin")
+	for _, file := range append(files, filepath.Join(manual.Root(t), page)) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
