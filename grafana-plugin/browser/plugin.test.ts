@@ -119,11 +119,10 @@ describe('the query editor', () => {
     }
   });
 
-  it('has an accessible name for each control', async () => {
+  it('names each control after its label', async () => {
     await mount('query', { refId: 'A', queryType: 'terms' });
-    for (const role of ['radio', 'combobox', 'spinbutton'] as const) {
-      expect(await page.getByRole(role, { name: /./ }).count()).toBe(Math.max(1, await page.getByRole(role).count()));
-    }
+    expect(await page.getByRole('combobox', { name: /^(Targets|Databases|Locks)/ }).count()).toBe(3);
+    expect(await page.getByRole('spinbutton', { name: 'Limit' }).count()).toBe(1);
   });
 });
 

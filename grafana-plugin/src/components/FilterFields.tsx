@@ -1,5 +1,5 @@
 import { InlineField, InlineLabel, MultiCombobox } from '@grafana/ui';
-import React, { useId } from 'react';
+import React, { useId, type ComponentProps } from 'react';
 
 import type { LeaderDatasource } from '../datasource';
 import type { Filter, NameKind } from '../types';
@@ -33,8 +33,8 @@ export function FilterFields({ datasource, filter, kinds = everyKind, onChange }
             </InlineLabel>
           }
         >
-          <MultiCombobox
-            aria-labelledby={`${id}-${kind}`}
+          <LabelledCombobox
+            labelId={`${id}-${kind}`}
             width={40}
             placeholder="All"
             createCustomValue
@@ -49,4 +49,9 @@ export function FilterFields({ datasource, filter, kinds = everyKind, onChange }
       ))}
     </>
   );
+}
+
+/** LabelledCombobox keeps its label in Grafana 13, whose InlineField clears the aria-labelledby of its child. */
+function LabelledCombobox({ labelId, ...props }: ComponentProps<typeof MultiCombobox<string>> & { labelId: string }) {
+  return <MultiCombobox {...props} aria-labelledby={labelId} />;
 }
