@@ -83,6 +83,31 @@ func TestDashboardShowsJobsBesideAHealthyLeader(t *testing.T) {
 	}
 }
 
+func TestDashboardShowsAHungJobInRed(t *testing.T) {
+	t.Parallel()
+	database := databaseWithJobs(t)
+	mustRun(t, database, `DELETE FROM plexsphere_schedule WHERE name <> 'crash';
+		UPDATE plexsphere_schedule SET next_due = now() - interval '3 days';
+		UPDATE plexsphere_schedule_attempts SET due = now() - interval '3 days', began = now() - interval '3 days'`)
+	lead(t, database, "shop/a") // in the term of that attempt
+	eventually(t, func() (bool, any) {
+		out, err := psql(database, "SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database "+
+			"WHERE locktype = 'advisory' AND datname = current_database()")
+		return err == nil && out == "2\n", out
+	})
+	p := startExporter(t, dsn(database), "127.0.0.1:0")
+	refresh, d := openDashboard(t, p.url, database), instance(t, backend.DataSourceInstanceSettings{URL: p.url})
+	eventually(t, func() (bool, any) {
+		shown := refresh()
+		return shown["Jobs"] == "crash: overdue (red)", shown
+	})
+	frame := ask(t, d, "jobs", `{}`, recent()).Frames[0]
+	running, schema := cell(t, frame, "running", 0), cell(t, frame, "schema", 0)
+	if running != true || schema != "public" {
+		t.Errorf("running is %v, and the schema %q", running, schema)
+	}
+}
+
 func TestNoticeNamesTheGrantThatShowsJobs(t *testing.T) {
 	t.Parallel()
 	database := databaseWithJobs(t)
