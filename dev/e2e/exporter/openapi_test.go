@@ -112,7 +112,7 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 		var properties, required []string
 		for field := range reflect.TypeOf(tc.value).Fields() {
 			property, option, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if property == "-" {
+			if property == "-" || !field.IsExported() {
 				continue
 			}
 			properties = append(properties, property)
