@@ -39,7 +39,7 @@ func (b *bench) measureJobCost(ctx context.Context) error {
 				return err
 			}
 		}
-		what, other := fmt.Sprintf("%d `%s` jobs are due together: ", 10*few, kind), fmt.Sprint(few, " jobs")
+		what, other := fmt.Sprintf("%d %#q jobs are due together: ", 10*few, kind), fmt.Sprint(few, " jobs")
 		if kind == "standby" {
 			what = fmt.Sprintf("a standby with %d jobs starts: ", 10*few)
 			err = b.add(row{

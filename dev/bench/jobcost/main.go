@@ -7,7 +7,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log"
 	"log/slog"
 	"os"
 	"strconv"
@@ -45,7 +44,7 @@ func main() {
 			bg.CronTx(strconv.Itoa(i), "@yearly", func(context.Context, pgx.Tx, time.Time) error { runs.Add(1); return nil })
 		}
 	}
-	go func() { log.Fatal(bg.Run(ctx)) }()
+	go func() { panic(bg.Run(ctx)) }()
 	for last := int64(0); last == 0 || last != statements.Load() || kind != "standby" && runs.Load() < int64(count); {
 		last = statements.Load()
 		time.Sleep(time.Second / 2)
@@ -61,7 +60,7 @@ func cpuTime() time.Duration {
 
 func must[T any](value T, err error) T {
 	if err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 	return value
 }
