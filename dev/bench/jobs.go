@@ -28,8 +28,9 @@ func measureJobs(ctx context.Context, b *bench) error {
 		return err
 	}
 	what := fmt.Sprintf("Peak memory, %d servers with %d jobs each and %d terms", b.plan.targets, storedJobs, b.plan.terms)
-	return cmp.Or(b.add(row{what: what, unit: "MiB", ours: samples{exporter}}),
-		b.add(row{what: "The same, plus that of `check`", unit: "MiB", ours: samples{exporter + check}, maxValue: chartLimit}))
+	return cmp.Or(b.add(row{what: what, unit: "MiB", ours: samples{exporter}}), b.add(row{
+		what: "The same, plus that of `check`", unit: "MiB", ours: samples{exporter + check}, maxValue: chartLimit,
+	}))
 }
 
 // bedWithJobs returns a testbed without an exporter. With no jobs, it has no tables either.
