@@ -53,7 +53,8 @@ func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
 
 	wantJobs(t, exitOK, `(?s)\ninvoices +background-leader +overdue +2026-12-25T21:05:00Z .*warning: there is no`)
 	wantJobs(t, exitOK, `^job invoices is due now.*\n.*may lack the job, or .* the pool or a drain`, "run", "invoices")
-	wantJobs(t, exitOK, `^job invoices is next due at .*T2[01]:05:00Z \(election background-leader\)\n$`, "skip", "invoices")
+	wantJobs(t, exitOK, `^job invoices is next due at .*T2[01]:05:00Z \(election background-leader\)\n$`,
+		"skip", "invoices")
 	wantJobs(t, exitOK, `^job invoices is due now \(election background-leader\)\n$`, "run", "invoices")
 	wantJobs(t, exitFailed, `GRANT SELECT, INSERT, UPDATE, DELETE ON`, "remove", "invoices")
 	wantJobs(t, exitFailed, `"leader-exporter jobs sql" prints`, "pause", "invoices")
