@@ -41,8 +41,9 @@ func newTermLog() *termLog {
 	}
 	now := time.Now()
 	return &termLog{
-		startDesc:  desc("term_start", "When a term of this replica began, by the database's clock.", "ago"),
-		endDesc:    desc("term_end", "When that term ended. While it lasts, the current time.", "ago"),
+		startDesc: desc("term_start", "When each of this replica's last three terms began, by the database's clock. "+
+			"The label ago is 0 for the latest. Absent if the replica has never led.", "ago"),
+		endDesc:    desc("term_end", "When each of the last three terms ended. While one lasts, the current time.", "ago"),
 		clockDesc:  desc("clock", "The current time by the database's clock, as far as this replica knows it."),
 		joinedDesc: desc("joined", "When this replica joined the election, by the database's clock."),
 		created:    now, origin: now.Round(0), joined: now.Round(0),

@@ -54,15 +54,17 @@ func newGauges() *gauges {
 		return prometheus.NewDesc("plexsphere_background_loop_"+name, help, []string{"loop"}, nil)
 	}
 	return &gauges{
-		due:      desc("due_timestamp_seconds", "When the next pass is due. It stays in the past until a pass succeeds."),
-		interval: desc("interval_seconds", "Time between two ticks of a Ticker."),
+		due: desc("due_timestamp_seconds", "When the next pass is due. It stays in the past until a pass succeeds. "+
+			"Absent for a loop that runs all the time, and for a scheduled job on a standby."),
+		interval: desc("interval_seconds", "The period of a loop that repeats, as passed to Every."),
 		timeout:  desc("timeout_seconds", "Time limit of a pass. Absent if there is none."),
-		running:  desc("running", "1 while a pass of the loop, or a self-paced loop, runs on this replica, else 0."),
+		running:  desc("running", "1 while this replica runs a pass, or a loop that runs all the time, else 0."),
 		started:  desc("pass_start_timestamp_seconds", "When the latest pass on this replica began. Absent before that."),
 		lastSuccess: desc("last_success_timestamp_seconds",
 			"Time of the last successful pass that this replica ran, or read for a scheduled job. Absent until there is one."),
 		failures: desc("consecutive_failures",
-			"Passes that have failed since the work became due: of a loop on this replica, of a scheduled job on any."),
+			"Passes that have failed since the work became due: of a loop on this replica, of a scheduled job on any. "+
+				"0 on a standby, and while a job is paused."),
 		latest: map[string]*Metrics{}, active: map[string][]*Metrics{},
 	}
 }
