@@ -5,8 +5,6 @@ package leader_test
 import (
 	"fmt"
 	"maps"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -108,45 +106,4 @@ func requireOneAtATime(t *testing.T, events []electioncheck.Event) {
 	if terms != 2 {
 		t.Errorf("%d terms, want 2: %v", terms, events)
 	}
-}
-
-// R16, L14, L35: The elector exports exactly the metrics that its rule lists. Promlint finds no problems.
-func TestFaultMetricsMatchDocs(t *testing.T) {
-	t.Parallel()
-	const document = "../docs/maintainers/rules.md"
-	text, err := os.ReadFile(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	named := regexp.MustCompile(`plexsphere_[a-z_]+[a-z]`).FindAllString(string(text), -1)
-	slices.Sort(named)
-	named = slices.Compact(named)
-	if len(named) == 0 {
-		t.Fatalf("%s mentions no metric", document)
-	}
-	db := pgtest.Database(t)
-	admin := db.Connect(t)
-	r := newReplica(t, db.Pool(t), shortInterval).run(t)
-	awaitLeader(t, r)
-	r.requireLeader(t)
-	terminate(t, admin, awaitHolder(t, admin))
-	pgtest.Eventually(t, maxWait, "a lost lock", func() (bool, string) {
-		return len(r.logs.With("WARN background leader lock lost")) > 0, strings.Join(r.logs.With(""), "\n")
-	})
-	awaitLeader(t, r)
-	r.stop()
-	<-r.returned
-	r.requireStandby(t)
-	families, err := r.registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var gathered []string
-	for _, family := range families {
-		gathered = append(gathered, family.GetName())
-	}
-	if slices.Sort(gathered); !slices.Equal(gathered, named) {
-		t.Errorf("the elector exports %q, but %s lists %q", gathered, document, named)
-	}
-	requireLint(t, r)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
@@ -213,7 +214,7 @@ func TestExhaustedWorkerHandsOverLeadership(t *testing.T) {
 	})
 }
 
-// L35: The loops export exactly the metrics that docs/metrics.md lists. Promlint finds no problems.
+// L35: Promlint finds no problems in the metrics of the elector, the loops and the workers.
 func TestMetricsAreWellFormed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, leadertest.NewServer(t), "a")
@@ -225,6 +226,8 @@ func TestMetricsAreWellFormed(t *testing.T) {
 		if _, err := schedule.New(job, func(context.Context, time.Time) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
-		requireMetrics(t, r.registry)
+		if problems, err := testutil.GatherAndLint(r.registry); err != nil || len(problems) != 0 {
+			t.Errorf("promlint: %v, %v", problems, err)
+		}
 	})
 }

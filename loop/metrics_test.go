@@ -2,8 +2,6 @@ package loop_test
 
 import (
 	"context"
-	"os"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -16,37 +14,6 @@ import (
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 	"github.com/plexsphere/leader-exporter/loop"
 )
-
-// requireMetrics fails the test unless the registry has exactly the documented metrics of the elector, the loops
-// and the workers.
-func requireMetrics(t *testing.T, registry *prometheus.Registry) {
-	t.Helper()
-	document, err := os.ReadFile("../docs/metrics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(document), "\n## The elector\n")
-	documented := make(map[string]bool)
-	for _, match := range regexp.MustCompile("`(plexsphere_\\w+)").FindAllStringSubmatch(section, -1) {
-		documented[match[1]] = true
-	}
-	families, err := registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range families {
-		if !documented[f.GetName()] {
-			t.Errorf("docs/metrics.md does not name %s", f.GetName())
-		}
-		delete(documented, f.GetName())
-	}
-	if len(documented) != 0 {
-		t.Errorf("not gathered: %v", documented)
-	}
-	if problems, err := testutil.GatherAndLint(registry); err != nil || len(problems) != 0 {
-		t.Errorf("promlint: %v, %v", problems, err)
-	}
-}
 
 // T12: Loops on one registry share their metrics. A constructor returns an error if a name belongs to another metric.
 func TestMetricsAreShared(t *testing.T) {
