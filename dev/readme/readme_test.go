@@ -3,6 +3,8 @@ package readme
 
 import (
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +15,8 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
@@ -42,9 +46,9 @@ func blocks(t *testing.T, document, language string) []string {
 	return found
 }
 
-// A newcomer copies the blocks of README.md from top to bottom, starting in an empty folder. The only changes are the
-// path of the checkout, the database, the ports, and the spec that it suggests, but shorter.
-func TestReadmeLeadsFromAnEmptyFolderToALeader(t *testing.T) {
+// A newcomer follows the tutorial with the README's program, starting in an empty folder. The only changes are the path
+// of the checkout, the database, the ports, and the spec that it suggests, but shorter.
+func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	t.Parallel()
 	const (
 		shownDatabase = "postgres://postgres:secret@localhost/postgres?sslmode=disable"
@@ -54,26 +58,35 @@ func TestReadmeLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commands := func(text string) string { return block(t, "README.md", "sh", text) }
-	start, check := commands("go run"), commands("LEADER_EXPORTER_DSN")
+	commands := func(text string) string { return manual.Block(t, "sh", text) }
+	start, check := commands("REPLICA=replica-1"), commands("LEADER_EXPORTER_DSN='"+shownDatabase)
 	folder := t.TempDir()
 	// These flags share the builds of "make build".
 	env := append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0",
 		"GOMODCACHE="+goenv(t, "GOMODCACHE"), "GOPATH="+t.TempDir(), "GOBIN=")
-	shellIn(t, checkout, env, commands("go install"))
 	shellIn(t, folder, env, replace(t, commands("go mod init"), "/path/to/checkout", "'"+checkout+"'"))
-	program := replace(t, block(t, "README.md", "go", "package main"), "0 3 * * *", "@every 100ms")
+	program := replace(t, manual.Block(t, "go", report), "0 3 * * *", "@every 100ms")
 	if err := os.WriteFile(filepath.Join(folder, "main.go"), []byte(program), 0o644); err != nil {
 		t.Fatal(err)
 	}
 
 	db := pgtest.Database(t)
-	start = replace(t, replace(t, start, shownDatabase, db.DSN), "localhost:8081", "localhost:0")
-	first := startTerminal(t, folder, env, start)
+	start = replace(t, start, shownDatabase, db.DSN)
+	startReplica := func(name string) (replica *terminal, address string) {
+		address, err := freeport.Address()
+		if err != nil {
+			t.Fatal(err)
+		}
+		script := replace(t, replace(t, start, "replica-1", name), "localhost:8081", address)
+		return startTerminal(t, folder, env, script), address
+	}
+	first, firstAddress := startReplica("replica-1")
 	first.await(t, report)
-	second := startTerminal(t, folder, env, strings.ReplaceAll(start, "replica-1", "replica-2"))
+	second, secondAddress := startReplica("replica-2")
 	second.await(t, `holder="session`)
-	shown := shellIn(t, folder, env, strings.ReplaceAll(check, shownDatabase, db.DSN))
+	awaitMetric(t, firstAddress, "plexsphere_background_leader 1")
+	awaitMetric(t, secondAddress, "plexsphere_background_leader 0")
+	shown := shellIn(t, checkout, env, strings.ReplaceAll(check, shownDatabase, db.DSN))
 	if !strings.Contains(shown, "held") || !strings.Contains(shown, " replica-1 ") {
 		t.Errorf("check does not show that replica-1 leads:\n%s", shown)
 	}
@@ -83,25 +96,49 @@ func TestReadmeLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	first.pressCtrlC(t)
 	second.await(t, report)
 	second.pressCtrlC(t)
-	var isOnce bool
-	if err := db.Connect(t).QueryRow(t.Context(), `SELECT count(*) > 0 AND count(*) = count(DISTINCT due) FROM invoices`).
-		Scan(&isOnce); err != nil || !isOnce {
-		t.Errorf("want one invoice for each due time; %v", err)
+	if twice := shellIn(t, folder, append(env, "DATABASE_URL="+db.DSN, "LC_ALL=C"),
+		commands("FROM invoices GROUP BY due")); !strings.Contains(twice, "(0 rows)") {
+		t.Errorf("invoices were written twice:\n%s", twice)
 	}
-	config := replace(t, block(t, "README.md", "yaml", "rule_files"), "/path/to/checkout", checkout)
+	var isComplete bool
+	if err := db.Connect(t).QueryRow(t.Context(), `SELECT count(*) > 0 AND bool_and(since IS NOT DISTINCT FROM previous)
+		FROM (SELECT since, lag(until) OVER (ORDER BY due) AS previous FROM invoices) AS pairs`).
+		Scan(&isComplete); err != nil || !isComplete {
+		t.Errorf("want each invoice to begin where the last one ended; %v", err)
+	}
+	config := replace(t, manual.Block(t, "yaml", "rule_files: [/path/to"), "/path/to/checkout", checkout)
 	if err := os.WriteFile(filepath.Join(folder, "prometheus.yml"), []byte(config), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	shellIn(t, folder, env, "promtool check config prometheus.yml")
 }
 
-func TestInstallationPageHasTheCommandsOfReadme(t *testing.T) {
-	for _, command := range []string{"go mod edit -require", "go install"} {
-		shown := block(t, "docs/install.md", "sh", command)
-		if !strings.Contains(block(t, "README.md", "sh", command), shown) {
-			t.Errorf("README.md does not show:\n%s", shown)
+// The tutorial's test runs these commands, so every other page must show them in the same form.
+func TestPagesAgreeOnHowToInstall(t *testing.T) {
+	for _, command := range []string{"go mod edit -require", "go install ./"} {
+		shown := manual.Blocks(t, "sh", command)
+		if len(shown) != 2 || !strings.Contains(shown[0], shown[1]) && !strings.Contains(shown[1], shown[0]) {
+			t.Errorf("want a block with %q, and a longer one that contains it: %q", command, shown)
 		}
 	}
+}
+
+// awaitMetric waits until the replica at that address publishes the line.
+func awaitMetric(t *testing.T, address, line string) {
+	t.Helper()
+	pgtest.Eventually(t, time.Minute, address+" publishes "+line, func() (bool, string) {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/metrics", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return false, err.Error()
+		}
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
+		return err == nil && strings.Contains(string(body), "\n"+line+"\n"), string(body)
+	})
 }
 
 // awaitSession waits until a session with that application_name is connected to the database.
