@@ -3,13 +3,13 @@
 package leader_test
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
@@ -55,18 +55,12 @@ func (l limit) under(condition string) int {
 // readPromises reads the table from the page, so that the page cannot promise more than the tests check.
 func readPromises(t *testing.T) []promise {
 	t.Helper()
-	page, err := os.ReadFile("../docs/leader.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	heading := "| what happens |"
 	for c := range columns {
 		heading += " " + c.String() + " |"
 	}
-	_, table, found := strings.Cut(string(page), heading+"\n")
-	if !found {
-		t.Fatalf("docs/leader.md has no table with the heading %s", heading)
-	}
+	_, page := manual.Page(t, heading+"\n")
+	_, table, _ := strings.Cut(page, heading+"\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	var promises []promise
 	for _, line := range strings.Split(table, "\n")[1:] {
