@@ -44,6 +44,10 @@ func BeginFunc(ctx context.Context, db interface {
 }
 
 // BeginTxFunc is [BeginFunc] with options, such as an isolation level.
+//
+// fn can run SET TRANSACTION instead, as its first statement. That is too late after a savepoint or a call of tx.Conn,
+// which send a query. After a LOCK, the transaction may have to begin again and repeat the LOCK, so the table is
+// unlocked for a moment.
 func BeginTxFunc(ctx context.Context, db interface {
 	BeginTx(ctx context.Context, options pgx.TxOptions) (pgx.Tx, error)
 }, options pgx.TxOptions, fn func(tx pgx.Tx) error,

@@ -15,6 +15,22 @@
 //	                 │ the error of the pass ──┘ a tick on a standby  │
 //	                 └────────────────────────────────────────────────┘
 //
+// # Without package background
+//
+// Add the Run methods of the elector, the loops and the scheduled jobs to a worker.Supervisor, as the example does. A
+// function of your own that you add runs on every replica. Then set what package background would set for you:
+//
+//   - Registerer, in the Config of each package. Without metrics, no alert reports work that fails.
+//   - [Config.AtTermStart]. Without it, the first pass comes one period after the process starts, so frequent
+//     deployments can postpone it for ever.
+//   - A period of at most an hour, because a failed pass is not repeated before the next tick. For rarer work, use
+//     package schedule.
+//   - RetryExhausted in worker.Config. Without it, a function that fails for about five minutes stays stopped.
+//   - A context from leader.Elector.WithDrain for the supervisor. Without it, SIGTERM cancels running work at once.
+//
+// In your readiness handler, call Ready of the supervisor and of each Ticker. In tests, set [Config.Leader] to a
+// leadertest.Elector.
+//
 // # Invariants
 //
 //   - I1: A Ticker runs at most one pass at a time. A WhileLeader runs at most one call at a time.

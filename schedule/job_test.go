@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 	"github.com/plexsphere/leader-exporter/schedule"
@@ -48,9 +48,8 @@ func TestDeploymentsNeitherSkipNorRepeatARun(t *testing.T) {
 func TestOneRunMakesUpForDowntime(t *testing.T) {
 	t.Parallel()
 	db, spec := database(t), farDaily()
-	stored, errStored := os.ReadFile("testdata/table-1.sql")
-	manual, err := os.ReadFile("../docs/schedule.md")
-	if err := errors.Join(errStored, err); err != nil {
+	stored, err := os.ReadFile("testdata/table-1.sql")
+	if err != nil {
 		t.Fatal(err)
 	}
 	execute(t, db, string(stored)+`UPDATE plexsphere_schedule SET spec = '`+spec+`',
@@ -68,7 +67,7 @@ func TestOneRunMakesUpForDowntime(t *testing.T) {
 	})
 	second.stop()
 	awaitAccount(t, db, "24h")
-	execute(t, db, string(regexp.MustCompile(`UPDATE plexsphere_schedule [^;]*`).Find(manual)))
+	execute(t, db, manual.Block(t, "sql", "SET next_due = least(next_due, now())"))
 	newReplica(t, db.Pool(t), "", spec).run(t, record)
 	await(t, db, "SELECT count(*) = 2 AND min(next_due) = min(due) + interval '72h' FROM runs, plexsphere_schedule")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
@@ -16,13 +17,13 @@ import (
 func TestShippedRulesPageForTheLockOfTheGuide(t *testing.T) {
 	t.Parallel()
 	const (
-		shownDSN = "postgres://leader_exporter@db.example.com/app?sslmode=verify-full"
+		shownDSN = "postgres://leader-exporter@db.example.com/app?sslmode=verify-full"
 		standby  = `{series: 'plexsphere_background_leader{deployment="prod",instance="new"}', values: %s}`
 		page     = `ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",deployment="prod",severity="critical"}`
 	)
-	_, files := document(t, "replace-lock-loop.md", "yaml")
-	if len(files) != 1 || !strings.Contains(files[0], shownDSN) {
-		t.Fatalf("want one file with %s: %q", shownDSN, files)
+	shown := manual.Block(t, "yaml", "the old replicas send no heartbeat")
+	if !strings.Contains(shown, shownDSN) {
+		t.Fatalf("want a file with %s: %q", shownDSN, shown)
 	}
 	db := pgtest.Database(t)
 	old := db.Connect(t)
@@ -30,7 +31,7 @@ func TestShippedRulesPageForTheLockOfTheGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 	// With this check interval, the old replica would be silent at once, if the file did not allow that.
-	file := "check_interval: 1ms\n" + strings.Replace(files[0], shownDSN, db.DSN, 1)
+	file := "check_interval: 1ms\n" + strings.Replace(shown, shownDSN, db.DSN, 1)
 	e := startExporter(t, "--config.file="+string(newTestFile(t, file)))
 	held := e.awaitMetrics(t, []string{`leader_lock_led{.*} 1`, `heartbeat_age_seconds{.*} (0\.[1-9]|[1-9][\d.]*\n)`})
 	if err := old.Close(t.Context()); err != nil {

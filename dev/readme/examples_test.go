@@ -33,20 +33,6 @@ func startProgram(t *testing.T, program string, db *pgtest.DB, env ...string) *t
 	return startTerminal(t, root, append(append(os.Environ(), "DATABASE_URL="+db.DSN), env...), "go run "+path)
 }
 
-func TestDocumentationShowsTheExamples(t *testing.T) {
-	const work = "../../background/example_work_test.go"
-	requireShown(t, "docs/background.md", "../../examples/loops/main.go")
-	requireShown(t, "docs/guard.md", work)
-	requireShown(t, "docs/loops.md", work)
-	requireShown(t, "docs/handover.md", "../../examples/kubernetes/main.go")
-	requireShown(t, "docs/testing.md", work, "../../background/example_test.go")
-	requireShown(t, "docs/other-services.md", "../../leader/example_fence_test.go")
-	requireShown(t, "docs/database-sql.md", "lockloop_sql_test.go", "../../dev/e2e/gorm/gorm_test.go")
-	requireShown(t, "docs/wiring.md", "../../loop/example_test.go", "../../examples/guarded/main.go")
-	requireShown(t, "docs/maintenance.md", "../../examples/kubernetes/main.go")
-	requireShown(t, "docs/high-availability.md", "../../examples/pooler/main.go")
-}
-
 // Both programs pay the interest of a day once.
 func TestExamplesPayInterestOnce(t *testing.T) {
 	for _, name := range []string{"guarded", "database-sql"} {
@@ -116,7 +102,6 @@ func TestLeaderMovesOnRequest(t *testing.T) {
 
 func TestScheduledExampleWritesInvoices(t *testing.T) {
 	t.Parallel()
-	requireShown(t, "docs/schedule.md", "../../examples/schedule/main.go")
 	db := pgtest.Database(t)
 	conn := db.Connect(t)
 	if _, err := conn.Exec(t.Context(), manual.Block(t, "sql", "CREATE TABLE invoices")); err != nil {

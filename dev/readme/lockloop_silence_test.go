@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -15,7 +16,9 @@ import (
 func TestSilenceOfTheGuideMutesOnlyTheFalsePage(t *testing.T) {
 	t.Parallel()
 	url := startAlertmanager(t)
-	command := func(text string) string { return replace(t, block(t, guide, "sh", text), "http://localhost:9093", url) }
+	command := func(text string) string {
+		return replace(t, manual.Block(t, "sh", text), "http://localhost:9093", url)
+	}
 	amtool := "amtool --alertmanager.url=" + url
 	for _, alert := range []string{"Missing deployment=prod", "Missing deployment=test", "Multiple deployment=prod"} {
 		shell(t, amtool+" alert add alertname=BackgroundLeader"+alert)

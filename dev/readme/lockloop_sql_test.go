@@ -18,8 +18,6 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
-// docs/database-sql.md shows the next two functions.
-
 // runWithSQL runs the background work. dsn is the connection string with which the service has opened db.
 func runWithSQL(ctx context.Context, db *sql.DB, dsn string, key int64) error {
 	pool, err := pgxpool.New(ctx, dsn)

@@ -22,10 +22,6 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
-const guide = "docs/replace-lock-loop.md"
-
-// The guide shows the next two functions.
-
 // lockLoop runs work on the replica that holds the lock.
 func lockLoop(ctx context.Context, pool *pgxpool.Pool, key int64, work func(context.Context) error) error {
 	conn, err := pool.Acquire(ctx)
@@ -59,7 +55,6 @@ func electorLoop(ctx context.Context, pool *pgxpool.Pool, key int64, work func(c
 // During a rolling update, old and new replicas share one lock. Leadership passes from old to new, and back in a
 // rollback.
 func TestOldLockLoopAndElectorShareOneLock(t *testing.T) {
-	requireShown(t, guide, "lockloop_test.go")
 	newDefaultRegistry(t)
 	db := pgtest.Database(t)
 	type run func(context.Context, *pgxpool.Pool, int64, func(context.Context) error) error

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
@@ -17,7 +18,6 @@ import (
 // transaction mode. If it loses the lock and is not told, PostgreSQL refuses what it writes.
 func TestProgramOfHighAvailabilityWritesThroughPooler(t *testing.T) {
 	t.Parallel()
-	const page = "docs/high-availability.md"
 	server := pgtest.Cluster(t, pgserver.Options{})
 	if err := server.Exec(t.Context(), "postgres",
 		`CREATE TABLE accounts (id int, balance int); INSERT INTO accounts VALUES (7, 0)`); err != nil {
@@ -39,7 +39,7 @@ func TestProgramOfHighAvailabilityWritesThroughPooler(t *testing.T) {
 	if err := os.WriteFile(path, []byte(program), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	settings := block(t, page, "sh", "export DIRECT_URL")
+	settings := manual.Block(t, "sh", "export DIRECT_URL")
 	settings = replace(t, settings, "app:secret@db.example.com/app", "postgres@"+direct.Addr()+"/postgres")
 	settings = replace(t, settings, "postgres://app:secret@pgbouncer.example.com/app?sslmode=verify-full",
 		bouncer.DSN("postgres"))

@@ -1,4 +1,4 @@
-// Package gorm_test runs the function for GORM that docs/database-sql.md shows.
+// Package gorm_test runs the function for GORM that docs/guard.md shows.
 package gorm_test
 
 import (

@@ -7,7 +7,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/demo/replica"
 )
 
-// T8: /readyz follows the readiness table of docs/wiring.md.
+// T8: /readyz follows the result of the last pass.
 func TestReadyzFollowsTheReadinessTable(t *testing.T) {
 	t.Parallel()
 	db, admin := prepare(t)
