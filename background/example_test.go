@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/plexsphere/leader-exporter/background"
@@ -34,6 +35,37 @@ func Example() {
 	// Output:
 	// the first pass runs when the term begins
 	// <nil>
+}
+
+// A service that shares its database with others names its election, so that it has a leader of its own.
+func ExampleNew() {
+	var ctx context.Context // ends on SIGTERM
+	var pool *pgxpool.Pool
+
+	bg, err := background.New(background.Config{Pool: pool, Election: "billing"})
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	bg.CronTx("invoices", "0 3 * * *", writeInvoices)
+	fmt.Println(bg.Run(ctx))
+}
+
+// Do calls its function only on the leader.
+func ExampleRunner_Do() {
+	elector := &leadertest.Elector{} // a service passes its pool instead
+	bg, err := background.New(background.Config{Leader: elector, Registerer: prometheus.NewRegistry()})
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	work := func(context.Context) error { return nil }
+	fmt.Println(bg.Do(context.Background(), work))
+	elector.Lead()
+	fmt.Println(bg.Do(context.Background(), work))
+	// Output:
+	// false <nil>
+	// true <nil>
 }
 
 func ExampleRunner_Run() {

@@ -3,6 +3,7 @@ package loop_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/leader/leadertest"
 	"github.com/plexsphere/leader-exporter/loop"
 	"github.com/plexsphere/leader-exporter/worker"
 )
@@ -66,6 +68,28 @@ func serve(ctx context.Context, database string, registerer prometheus.Registere
 	}
 	pool.Close()
 	return nil
+}
+
+// With AtTermStart, the first pass does not wait for a period.
+func ExampleNewTicker() {
+	elector := &leadertest.Elector{} // a service uses leader.New instead
+	elector.Lead()
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	ticker, err := loop.NewTicker(loop.Config{Name: "expire", Every: time.Minute, AtTermStart: true, Leader: elector},
+		func(context.Context) error {
+			fmt.Println("expiring invitations")
+			stop()
+			return nil
+		})
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	fmt.Println(ticker.Run(ctx))
+	// Output:
+	// expiring invitations
+	// <nil>
 }
 
 // If a worker is exhausted, another replica gets the chance to run it. This one tries again later.

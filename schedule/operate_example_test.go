@@ -12,14 +12,9 @@ import (
 
 func ExampleRunNow() {
 	ctx := context.Background()
-	pool, err := pgxpool.New(ctx, "")
-	if err != nil {
-		fmt.Println(err)
-		return
-	}
-	defer pool.Close()
+	var pool *pgxpool.Pool // connects to the database of the job
 
-	err = schedule.RunNow(ctx, pool, schedule.Ref{Name: "invoices"})
+	err := schedule.RunNow(ctx, pool, schedule.Ref{Name: "invoices"})
 	if err != nil && !errors.Is(err, schedule.ErrRunning) {
 		fmt.Println(err)
 	}
