@@ -1,6 +1,6 @@
 # `make docs` builds the documentation as a website into .cache/site.
 site_name: leader-exporter
-site_description: Run a background job on one replica of your Go service, and see in Prometheus which replica that is
+site_description: A Prometheus exporter, alerts, dashboards and a Go library for leader election with PostgreSQL
 repo_url: https://github.com/plexsphere/leader-exporter
 edit_uri: ""
 docs_dir: docs
@@ -24,41 +24,34 @@ nav:
   - Start:
       - getting-started.md
       - comparison.md
-  - Write jobs:
-      - background.md
-      - guard.md
-      - schedule.md
-      - loops.md
-      - handover.md
-      - testing.md
-      - other-services.md
-      - database-sql.md
-      - replace-lock-loop.md
+      - leader.md
   - Operate:
       - install.md
       - kubernetes.md
       - exporter.md
       - alerts.md
+      - alert-reference.md
       - dashboards.md
       - jobs.md
-      - high-availability.md
       - maintenance.md
+      - high-availability.md
       - troubleshooting.md
       - upgrade.md
+      - support.md
+  - Write jobs:
+      - background.md
+      - schedule.md
+      - loops.md
+      - guard.md
+      - testing.md
+      - replace-lock-loop.md
   - Reference:
-      - leader.md
       - configuration.md
       - command-line.md
       - http-api.md
       - metrics.md
-      - log-lines.md
-      - exporter-reference.md
       - history-file.md
-      - alert-reference.md
-      - schedule-reference.md
-      - wiring.md
       - performance.md
-      - support.md
       - glossary.md
   - Maintain:
       - maintainers/README.md

@@ -21,21 +21,6 @@ import (
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
-// block returns the only block of the document in that language that contains the text.
-func block(t *testing.T, document, language, text string) string {
-	t.Helper()
-	var found []string
-	for _, b := range blocks(t, document, language) {
-		if strings.Contains(b, text) {
-			found = append(found, b)
-		}
-	}
-	if len(found) != 1 {
-		t.Fatalf("%s has %d blocks of %s with %q, want 1", document, len(found), language, text)
-	}
-	return found[0]
-}
-
 // replace is [strings.ReplaceAll] that fails if there is nothing to replace.
 func replace(t *testing.T, text, old, replacement string) string {
 	t.Helper()
@@ -43,25 +28,6 @@ func replace(t *testing.T, text, old, replacement string) string {
 		t.Fatalf("no %q in\n%s", old, text)
 	}
 	return strings.ReplaceAll(text, old, replacement)
-}
-
-// requireShown fails unless the source files contain each block of Go that the document shows. Their paths are relative
-// to this folder.
-func requireShown(t *testing.T, document string, sources ...string) {
-	t.Helper()
-	var code strings.Builder
-	for _, source := range sources {
-		content, err := os.ReadFile(source)
-		if err != nil {
-			t.Fatal(err)
-		}
-		code.Write(content)
-	}
-	for _, b := range blocks(t, document, "go") {
-		if !strings.Contains(code.String(), b) {
-			t.Errorf("%s shows what is not in %s:\n%s", document, sources, b)
-		}
-	}
 }
 
 // The demo runs for 2 seconds instead of a minute.

@@ -156,7 +156,8 @@ func TestConnectionStringsVerifyTheServer(t *testing.T) {
 	}
 }
 
-// The website's navigation leads to every page. Runbooks and decisions have pages that list them.
+// The website's navigation leads to every page. Runbooks and decisions have pages that list them. Two pages only lead
+// on, because released programs name them.
 func TestNavigationOfTheWebsiteIsComplete(t *testing.T) {
 	config, err := os.ReadFile(filepath.Join(root, "mkdocs.yml"))
 	if err != nil {
@@ -165,7 +166,9 @@ func TestNavigationOfTheWebsiteIsComplete(t *testing.T) {
 	for document := range documents(t) {
 		page, isPage := strings.CutPrefix(document, "docs/")
 		isListed := strings.HasPrefix(page, "runbooks/") || strings.HasPrefix(page, "adr/0")
-		if isPage && !isListed && !regexp.MustCompile(`(?m)^ +- (.*: )?`+regexp.QuoteMeta(page)+`$`).Match(config) {
+		leadsOn := page == "handover.md" || page == "schedule-reference.md"
+		entry := regexp.MustCompile(`(?m)^ +- (.*: )?` + regexp.QuoteMeta(page) + `$`)
+		if isPage && !isListed && !leadsOn && !entry.Match(config) {
 			t.Errorf("mkdocs.yml does not list %s", page)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,24 +26,6 @@ const root = "../.."
 const maxWait = 5 * time.Minute
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
-
-var fence = regexp.MustCompile("(?s)```(\\w+)\n(.*?)```")
-
-// blocks returns the fenced blocks of the document in that language.
-func blocks(t *testing.T, document, language string) []string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, document))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var found []string
-	for _, match := range fence.FindAllStringSubmatch(string(text), -1) {
-		if match[1] == language {
-			found = append(found, match[2])
-		}
-	}
-	return found
-}
 
 // A newcomer follows the tutorial with the README's program, starting in an empty folder. The only changes are the path
 // of the checkout, the database, the ports, and the spec that it suggests, but shorter.
