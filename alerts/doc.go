@@ -37,7 +37,7 @@
 //
 // The figures are those of the shipped rules. A gap or an overlap that is measured as 340 seconds or more has paged,
 // and opens no ticket. A shorter one can do both, and several within a few minutes share one ticket. A gap in the first
-// minutes after planned downtime opens none.
+// minutes after planned downtime opens none. The measured length can be up to a scrape interval below the real one.
 //
 // An overlap pages once the same two replicas have led for 135 seconds. The last sample of a replica that disappears
 // counts for a while, so the page can arrive after the overlap.

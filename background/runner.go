@@ -130,6 +130,9 @@ func (r *Runner) Do(ctx context.Context, fn func(ctx context.Context) error) (bo
 //
 // If the definitions of the work have mistakes, Run starts nothing and returns them all. It also returns an error if
 // work does not stop, or was defined too late. A Runner runs only once.
+//
+// Close the pool before the process exits, unless work has not stopped. pgx sends the request to cancel a statement
+// from another goroutine, and Close waits for that request.
 func (r *Runner) Run(ctx context.Context) error {
 	if err := r.start(); err != nil {
 		return err
