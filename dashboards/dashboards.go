@@ -2,6 +2,10 @@
 //
 // The code in dev/dashboards generates them. They accept classic and native histograms.
 //
+// Graphs of rates have at most one point per minute, and each point is an average over at least four minutes. The
+// timeline "Who leads" has no row for a replica that never led and no longer runs. Work that frequent restarts keep
+// from starting or finishing shows as overdue only when the exporter or the alert BackgroundLoopOverdue says so.
+//
 // # Errors of the totals
 //
 // When the replicas report a gap or an overlap, a recorded series shows its length for about three minutes. The

@@ -13,7 +13,7 @@ import (
 )
 
 // keyRule says what the exporter does with some keys of a connection string. Keys that pgx uses itself, such as
-// sslmode, need no rule.
+// sslmode, need no rule. Neither does ssl=true in a URL, which means sslmode=require, as in libpq.
 type keyRule struct {
 	keys     string // separated by spaces
 	effect   effect

@@ -86,7 +86,7 @@ func scanFile(path string, add func(*Entry) error) error {
 }
 
 // readLines adds the term of each line. It skips damaged lines, and then returns an error. If the first line is
-// damaged, it stops.
+// damaged, it stops. Empty lines, Windows line ends and a byte order mark are no damage.
 func readLines(r io.Reader, add func(*Entry) error) (damage error) {
 	reader := bufio.NewReaderSize(r, maxLine)
 	hasTerms := false
