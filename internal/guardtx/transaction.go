@@ -106,7 +106,7 @@ func (x *transaction) begin(options pgx.TxOptions) error {
 	if x.lent != nil {
 		db = x.lent
 	} else if wrapped, ok := db.(Pool); ok {
-		defer room.WarnOfWait(x.ctx, wrapped).Stop()
+		defer room.WarnOfWait(x.ctx, wrapped)()
 	}
 	tx, err := db.BeginTx(x.ctx, options)
 	if err != nil {

@@ -21,14 +21,14 @@ type Conn struct {
 
 // Acquire borrows a connection for the place, which can be nil. It logs a long wait.
 func Acquire(ctx context.Context, pool *pgxpool.Pool, p *Place) (*Conn, error) {
-	defer WarnOfWait(ctx, pool).Stop()
+	defer WarnOfWait(ctx, pool)()
 	return acquire(ctx, pool, p)
 }
 
 // AcquireWithin is [Acquire] with a limit for the pool's login or ping, which may never be answered. It then returns an
 // error that wraps [ErrNoAnswer]. While the pool is full, it goes on waiting.
 func (p *Place) AcquireWithin(ctx context.Context, limit time.Duration) (*Conn, error) {
-	defer WarnOfWait(ctx, p.pool).Stop()
+	defer WarnOfWait(ctx, p.pool)()
 	for ; ; limit = min(2*limit, time.Minute) {
 		limited, cancel := context.WithTimeout(ctx, limit)
 		conn, err := acquire(limited, p.pool, p)

@@ -81,7 +81,7 @@ func Enter(ctx context.Context, pool *pgxpool.Pool, kind Kind) (*Place, error) {
 		r.arrivals++
 		p.arrival, p.queued = r.arrivals, r.queues[kind].PushBack(p)
 	})
-	defer WarnOfWait(ctx, pool).Stop()
+	defer WarnOfWait(ctx, pool)()
 	select {
 	case <-p.isGiven:
 		return p, nil

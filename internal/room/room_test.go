@@ -130,3 +130,18 @@ func TestFullPoolLogsOneLine(t *testing.T) {
 		}
 	})
 }
+
+// S9: A wait that begins soon after a warning is logged too.
+func TestLaterWaitGetsTheNextLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 1)
+		r.hold()
+		r.enter(room.Record, "early")
+		time.Sleep(time.Minute)
+		r.enter(room.Work, "late", "later")
+		time.Sleep(time.Hour)
+		if lines := r.logs.With(""); len(lines) != 2 {
+			t.Errorf("log: %q", lines)
+		}
+	})
+}

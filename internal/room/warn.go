@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,20 +16,29 @@ import (
 // warnEvery is the shortest time between two warnings about one pool, however much work waits for it.
 const warnEvery = 5 * time.Minute
 
-// WarnOfWait logs that work waits for a connection, unless the timer is stopped within a check interval. A type that
-// wraps a pool shares the warnings of the elector's pool.
-func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) *time.Timer {
+// WarnOfWait logs that work waits for a connection, unless stop is called within a check interval. One line covers all
+// that wait at that moment, and a later wait gets the next one that is allowed. A type that wraps a pool shares the
+// warnings of the elector's pool.
+func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) (stop func()) {
 	t := cmp.Or(termctx.From(ctx), &termctx.Term{}) // a boot pass or a standby has no term
-	patience := cmp.Or(t.Interval, 5*time.Second)
-	return time.AfterFunc(patience, func() {
+	patience, begin := cmp.Or(t.Interval, 5*time.Second), time.Now()
+	var isOver atomic.Bool
+	var look func()
+	look = func() {
 		pool, _ := db.(*pgxpool.Pool)
-		if pool = cmp.Or(pool, t.Pool); pool != nil && !roomOf(pool).mayWarn() {
-			return
+		switch pool = cmp.Or(pool, t.Pool); {
+		case isOver.Load(), pool != nil && roomOf(pool).hasWarnedSince(begin):
+		case pool != nil && !roomOf(pool).mayWarn():
+			time.AfterFunc(patience, look)
+		default:
+			stat := db.Stat()
+			t.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection",
+				slog.Duration("after", time.Since(begin).Truncate(patience)),
+				slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
 		}
-		stat := db.Stat()
-		t.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection", slog.Duration("after", patience),
-			slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
-	})
+	}
+	timer := time.AfterFunc(patience, look)
+	return func() { isOver.Store(true); timer.Stop() }
 }
 
 // WatchPass logs if a pass lasts for check intervals and finds the elector's pool full. A pass that uses the pool
@@ -56,6 +66,12 @@ func WatchPass(ctx context.Context, logger *slog.Logger, loop string) (stop func
 		}
 	})
 	return func() { cancel(); watching.Wait() }
+}
+
+func (r *room) hasWarnedSince(t time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.warned.After(t)
 }
 
 func (r *room) mayWarn() bool {
