@@ -25,8 +25,8 @@ func (c *jobsCommand) list(ctx context.Context) error {
 	if len(jobs) == 0 && c.job.Election != "" {
 		return fmt.Errorf("election %q has no jobs: without --election, the list shows those of all", c.job.Election)
 	}
-	if c.tables.Attempts == "" {
-		c.fail(`warning: %v, so failures do not show: "leader-exporter jobs sql" prints its SQL`, jobtable.ErrNoAttempts)
+	if lack := c.tables.WhyNoAttempts(jobs); lack != nil {
+		c.fail("warning: %v", lack)
 	}
 	if c.isStandby(ctx) {
 		c.fail("warning: the server is a hot standby, on which a running job shows as interrupted")

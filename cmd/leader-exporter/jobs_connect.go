@@ -40,6 +40,7 @@ func (c *jobsCommand) findTables(ctx context.Context, file config.Config) error 
 		return err
 	case 1:
 		settings.Database = others[0]
+		c.fail("using the database %s, in which a lock has had a holder; --datname selects another", others[0])
 		return c.connect(ctx, settings)
 	default:
 		return fmt.Errorf("set --datname to one of %s", strings.Join(others, ", "))
@@ -57,11 +58,12 @@ func (c *jobsCommand) chooseTarget(all []config.Target) (config.Target, error) {
 	return config.Target{}, fmt.Errorf("set --target to one of %s", strings.Join(names, ", "))
 }
 
-// leaderDatabases returns the databases in which a lock is or was held, except one.
+// leaderDatabases returns the databases in which the lock of a wanted election is or was held, except one.
 func (c *jobsCommand) leaderDatabases(ctx context.Context, file config.Config, except string) (names []string) {
 	wasHeld := c.pastLocks(file)
 	for _, lock := range targets.Poll(ctx, c.targets, file, wasHeld) {
-		if lock.Datname != except && (lock.Holder != nil || wasHeld(lock.Target, lock.Datname, lock.Lock)) {
+		if lock.Datname != except && c.isWanted(jobtable.Job{Election: lock.Key}) &&
+			(lock.Holder != nil || wasHeld(lock.Target, lock.Datname, lock.Lock)) {
 			names = append(names, lock.Datname)
 		}
 	}

@@ -34,7 +34,8 @@ func TestExporterFindsTheJobsWhereALeaderIsOrWas(t *testing.T) {
 		fmt.Sprintf(state, "failing"), `leader_job_due_timestamp_seconds{.*} 1.5779232e\+09`,
 		`leader_job_last_success_timestamp_seconds{.*} 1.5778368e\+09`, `leader_jobs_attempts_readable{.*} 1`,
 	}, `leader_job.*`+copied.Name+`"`, "customer secret")
-	wantJobs(t, exitOK, "invoices .* failing", file)
+	wantJobs(t, exitOK, "(?s)invoices .* failing.*using the database "+shop.Name, file)
+	wantJobs(t, exitFailed, "no table plexsphere_schedule", file, "--election=billing")
 
 	if err := leader.Close(t.Context()); err != nil {
 		t.Fatal(err)
@@ -56,6 +57,7 @@ func TestEachSchemaHasItsOwnJobsAndProblems(t *testing.T) {
 		in("huge")+schedule.TableSQL+`; INSERT INTO plexsphere_schedule
 			SELECT '1886156915/1', n, '@daily', 'UTC', now() FROM generate_series(0, 10000) AS n;`+
 		in("old")+failingJobSQL+"DROP TABLE plexsphere_schedule_attempts;"+
+		in("unused")+failingJobSQL+"UPDATE plexsphere_schedule SET last_due = now() + '1s';"+
 		in("twice")+failingJobSQL+`ALTER TABLE plexsphere_schedule DROP CONSTRAINT plexsphere_schedule_pkey;
 			INSERT INTO plexsphere_schedule TABLE plexsphere_schedule`)
 	e := startExporter(t, "--config.file="+string(newTestFile(t, fmt.Sprintf(`targets: [{name: a, dsn: %q, labels:
@@ -68,15 +70,17 @@ func TestEachSchemaHasItsOwnJobsAndProblems(t *testing.T) {
 		fmt.Sprintf(state, "public", "failing"), fmt.Sprintf(state, "twice", "failing"), fmt.Sprintf(state, "old", "overdue"),
 		`leader_jobs_readable{.*"huge".*} 0`, `leader_jobs_readable{.*"old".*} 1`,
 		`leader_jobs_attempts_readable{.*"old".*} 0`, `leader_jobs_attempts_readable{.*"public".*} 1`,
+		`leader_jobs_attempts_readable{.*"unused".*} 0`,
 	})
 	for _, text := range []string{
 		"schema huge: read huge.plexsphere_schedule: it has more than 10000 rows",
 		"schema old: there is no table plexsphere_schedule_attempts", "<small>schema twice</small>",
+		"schema unused: the leader has not recorded its last run",
 	} {
 		e.awaitBody(t, "/", text)
 	}
 	pgtest.Eventually(t, patience, "one line for each problem", func() (bool, string) {
-		return strings.Count(e.log.String(), `msg="cannot show`) == 2, e.log.String()
+		return strings.Count(e.log.String(), `msg="cannot show`) == 3, e.log.String()
 	})
 }
 

@@ -67,8 +67,8 @@ func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
 		ORDER BY name)::text FROM plexsphere_schedule_attempts`).Scan(&hours); err != nil || hours != "{24,168}" {
 		t.Errorf("the pauses last %s hours, %v", hours, err)
 	}
-	wantJobs(t, exitOK, `^NAME.*\no'Brien .* overdue .* 0 +\d+\nsweep +billing +paused .*\n  paused until .*\n$`,
-		"list", "--election=billing")
+	wantJobs(t, exitOK, `^NAME.*\no'Brien .* overdue .* 0 +\d+\nsweep +billing +paused .*\n  paused until .*\n`+
+		`.*warning: the leader has not recorded its last run.*\n$`, "list", "--election=billing")
 	wantJobs(t, exitOK, `^job invoices is no longer paused`, "resume", "invoices")
 	wantJobs(t, exitOK, `{"name":"invoices","key":"1886156915/1","state":"ok","running":false,`, "--output=json")
 }

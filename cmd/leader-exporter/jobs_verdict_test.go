@@ -177,7 +177,11 @@ func TestPageCommandAPIAndMetricsHaveOneVerdict(t *testing.T) {
 			s.runOnce()
 			s.await("last_success IS NOT NULL")
 		}, "ok", "good", "false"},
-		"healthy long run":      {func(s service) { s.runs(rarely, "3h") }, "running", "unsure", "true"},
+		"healthy long run": {func(s service) { s.runs(rarely, "3h") }, "running", "unsure", "true"},
+		"hanging again after a rollout": {func(s service) {
+			s.runs(often, "3h")
+			execIn(s.T, s.db, "UPDATE plexsphere_schedule_attempts SET began = now()")
+		}, "running", "unsure", "true"},
 		"failing":               {func(s service) { s.start(rarely, fails); s.runOnce() }, "failing", "bad", `\w+`},
 		"hanging":               {func(s service) { s.runs(often, "17m") }, "overdue", "bad", "true"},
 		"crashing":              {service.crashes, "failing", "bad", "false"},

@@ -51,7 +51,7 @@ func metrics() []metric {
 		},
 		attemptsMetric: {
 			"leader_jobs_attempts_readable", ofSchema,
-			"0 if the table of attempts is missing, so that failures and runs do not show, otherwise 1.",
+			"0 if the table of attempts is missing or the leader does not write it, so that failures do not show.",
 		},
 		omittedMetric: {
 			"leader_jobs_omitted", nil, "Number of jobs that have no series, because the target has more than 1000.",

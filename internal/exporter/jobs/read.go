@@ -141,15 +141,15 @@ func (v *visit) readSchema(ctx context.Context, tables jobtable.Tables) error {
 	if err != nil {
 		return err
 	}
-	schema := Schema{Datname: v.datname, Name: jobtable.Shorten(tables.Schema), HasAttempts: tables.Attempts != ""}
+	lack := tables.WhyNoAttempts(stored)
+	schema := Schema{Datname: v.datname, Name: jobtable.Shorten(tables.Schema), HasAttempts: lack == nil}
 	v.Now, v.Schemas = now, append(v.Schemas, schema)
 	watched := v.cfg.Snapshot().Locks
 	for _, j := range stored {
 		v.Jobs = append(v.Jobs, newJob(v.cfg, schema, j, watched))
 	}
-	if !schema.HasAttempts {
-		v.note(Partial, tables.Schema, fmt.Errorf(`%w, so failures and runs do not show: "leader-exporter jobs sql" `+
-			"prints its SQL", jobtable.ErrNoAttempts), "")
+	if lack != nil {
+		v.note(Partial, tables.Schema, lack, "")
 	}
 	return nil
 }

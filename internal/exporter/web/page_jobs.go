@@ -168,11 +168,12 @@ func (t *jobTable) Relative(at time.Time) string {
 }
 
 // Tone returns the colour of a job's state. Only a replica knows how long a run may take, so a long one is not green.
+// It counts from the due time, because each rollout begins a run that hangs anew.
 func (t *jobTable) Tone(j jobs.Job) tone {
 	switch {
 	case j.State.IsProblem():
 		return toneBad
-	case j.State == jobtable.Paused, j.Running && t.Now.Sub(deref(j.LastAttemptAt)) > jobtable.OverdueAfter:
+	case j.State == jobtable.Paused, j.Running && t.Now.Sub(j.NextDue) > jobtable.OverdueAfter:
 		return toneUnsure
 	default:
 		return toneGood
