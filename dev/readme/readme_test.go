@@ -95,7 +95,7 @@ func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 }
 
 // The tutorial's test runs these commands, so every other page must show them in the same form.
-func TestPagesAgreeOnHowToInstall(t *testing.T) {
+func TestManualAgreesOnHowToInstall(t *testing.T) {
 	for _, command := range []string{"go mod edit -require", "go install ./"} {
 		shown := manual.Blocks(t, "sh", command)
 		if len(shown) != 2 || !strings.Contains(shown[0], shown[1]) && !strings.Contains(shown[1], shown[0]) {
