@@ -87,8 +87,8 @@ func (b *bench) cpuWithJobs(ctx context.Context) error {
 		})
 	}
 	return cmp.Or(
-		add(fmt.Sprintf("CPU time of the exporter per minute, %d jobs", storedJobs), own, storedJobs, 1.3),
+		add(fmt.Sprintf("CPU time of the exporter per minute, %d jobs", storedJobs), own, storedJobs, 1.05),
 		add("The same, plus that of the server", all, storedJobs, 0),
-		add("CPU time of the exporter per minute, no tables of jobs", own, 0, 1.1),
+		add("CPU time of the exporter per minute, no tables of jobs", own, 0, 1.05),
 	)
 }

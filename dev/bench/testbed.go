@@ -25,7 +25,7 @@ const (
 	ours             = "leader-exporter"
 	sqlExporter      = "sql_exporter"
 	postgresExporter = "postgres_exporter"
-	releaseCommit    = "d6e2bae"
+	releaseCommit    = "a23ae78"
 	released         = "release " + releaseCommit
 )
 

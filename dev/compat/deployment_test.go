@@ -23,7 +23,7 @@ type deployment struct{ exporter, replica string }
 // deploy builds both commands, puts them and apidiff on the PATH, and starts them.
 func deploy(t *testing.T) deployment {
 	t.Helper()
-	bin, db := rig.Commands(t), pgtest.Database(t)
+	bin, db := rig.Commands(t), storedJobs(t, "testdata/releases/a23ae78") // some metrics need a job that has succeeded
 	tools, err := filepath.Abs(root + "/bin")
 	must(t, err)
 	if t.Failed() {
@@ -36,6 +36,7 @@ func deploy(t *testing.T) deployment {
 	d.replica, _ = serve(t, "plexsphere-demo", "replica", "--name=api", "--loop-interval=1s")
 	d.exporter, _ = serveHistory(t, t.TempDir()+"/history")
 	await(t, d.exporter+"/metrics", `\nleader_lock_led{.*} 1`)
+	await(t, d.exporter+"/metrics", `\nleader_job_last_success_timestamp_seconds{`)
 	await(t, d.replica+"/metrics", `\nplexsphere_background_loop_last_success_timestamp_seconds{.*} [1-9]`)
 	return d
 }
