@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/background"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
@@ -26,21 +27,58 @@ func TestPostgresWorkNeverBlocksTheService(t *testing.T) {
 		t.Run(fmt.Sprint("pool of ", size), func(t *testing.T) {
 			t.Parallel()
 			t.Log("seed", seed)
-			mixWork(t, size, rand.New(rand.NewPCG(seed, 0)))
+			random, pool := rand.New(rand.NewPCG(seed, 0)), poolOf(t, pgtest.Database(t), size)
+			holdForGood(t, pool, min(1+random.Int32N(size-1), size-2))
+			mixWork(t, pool, size, random)
 		})
 	}
 }
 
-func mixWork(t *testing.T, size int32, random *rand.Rand) {
+// S9: The same work succeeds beside a long job, while short requests keep the rest of the pool full.
+func TestPostgresRequestsNeverStarveTheWork(t *testing.T) {
+	t.Parallel()
+	for size := int32(3); size <= 8; size++ {
+		seed := rand.Uint64()
+		t.Run(fmt.Sprint("pool of ", size), func(t *testing.T) {
+			t.Parallel()
+			t.Log("seed", seed)
+			random, pool := rand.New(rand.NewPCG(seed, 0)), poolOf(t, pgtest.Database(t), size)
+			holdForGood(t, pool, random.Int32N(size-2))
+			other := newReplica(t, background.Config{Pool: pool, Election: "other", Drain: -1})
+			var isRunning atomic.Bool
+			other.CronTx("long", "@every 100ms", func(ctx context.Context, _ pgx.Tx, _ time.Time) error {
+				isRunning.Store(true)
+				return sleep(ctx, time.Hour)
+			})
+			other.run(t)
+			pgtest.Eventually(t, maxWait, "the long job runs", func() (bool, string) { return isRunning.Load(), "" })
+			for range 2 * size {
+				takes := time.Duration(10+random.IntN(30)) * time.Millisecond
+				go func() {
+					for t.Context().Err() == nil {
+						_ = pool.AcquireFunc(t.Context(), func(*pgxpool.Conn) error { return sleep(t.Context(), takes) })
+					}
+				}()
+			}
+			mixWork(t, pool, 3, random)
+		})
+	}
+}
+
+func holdForGood(t *testing.T, pool *pgxpool.Pool, count int32) {
 	t.Helper()
-	pool := poolOf(t, pgtest.Database(t), size)
-	for range min(1+random.Int32N(size-1), size-2) {
+	for range count {
 		held, err := pool.Acquire(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(held.Release)
 	}
+}
+
+// mixWork runs four times size pieces of work, and sends requests until each has succeeded.
+func mixWork(t *testing.T, pool *pgxpool.Pool, size int32, random *rand.Rand) {
+	t.Helper()
 	r := newReplica(t, background.Config{Pool: pool, Drain: -1})
 	var missing atomic.Int32
 	for i := range 4 * size {

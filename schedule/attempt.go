@@ -116,6 +116,7 @@ func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (bega
 			a.interruptions, a.replica)))
 	}
 	err = j.patiently(term, place, func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
+		place.Keep(conn) // for the job's transaction
 		return guardtx.RunOn(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
 			if err := tx.QueryRow(ctx, fmt.Sprintf(beginSQL, a.table), t.Election, j.config.Name, r.due,
 				jobtable.Shorten(t.Replica), t.Number, a.failures, a.interruptions, failure, a.hasNoEnd).Scan(&began); err != nil {

@@ -41,7 +41,7 @@ type Config struct {
 	Location *time.Location
 
 	// Pool provides the connections, to the database of the leader's lock. Required. A job that waits holds none. Jobs
-	// of NewTx wait so that one connection stays free beside those that the service holds, but one may always run.
+	// of NewTx wait until the pool can lend a second connection too, but one may always run.
 	Pool *pgxpool.Pool
 
 	// Schema is the schema of the table. Empty means that the search_path decides when the job first needs it. Set it if

@@ -82,3 +82,25 @@ func TestLateRecordOfAStopStillCounts(t *testing.T) {
 	r.awaitThat(t, "the other runs", func() bool { return calls.Load() == 2 })
 	await(t, db, "SELECT failures = 0 AND interruptions = 2 FROM plexsphere_schedule_attempts WHERE ended IS NULL")
 }
+
+// S14: A clean stop of many jobs is recorded while each request waits about 0.3 seconds for a connection.
+func TestCleanStopIsRecordedOnAFullPool(t *testing.T) {
+	t.Parallel()
+	db, names := database(t), strings.Split("abcdefghijklmnopqrstuvwx", "")
+	store(t, db, names...)
+	r := newReplica(t, db.Pool(t, maxConns(4)), "", "@yearly")
+	var running atomic.Int32
+	var jobs []*schedule.Job
+	for _, name := range names {
+		jobs = append(jobs, r.job(t, name, func(ctx context.Context, _ time.Time) error {
+			running.Add(1)
+			<-ctx.Done()
+			return ctx.Err()
+		}))
+	}
+	r.start(t, jobs...)
+	r.awaitThat(t, "all run", func() bool { return int(running.Load()) == len(names) })
+	keepFull(t, r.Pool, 16, 100*time.Millisecond)
+	_ = r.elector.StepDown(t.Context(), time.Hour)
+	await(t, db, "SELECT count(ended) = count(*) FROM plexsphere_schedule_attempts")
+}

@@ -31,16 +31,15 @@ func (j *Job) patiently(term context.Context, place *room.Place, send exchange) 
 	return j.try(term, place, maxPatience, send)
 }
 
-// try is the only way in which a job gets a connection. Without a place, it waits for that of a record. The limit
-// begins when the connection is there, because pgx closes one whose context ends during a statement.
+// try is the only way in which a job gets a connection. Without a place, the exchange is a record. The limit begins
+// when the connection is there, because pgx closes one whose context ends during a statement.
 func (j *Job) try(term context.Context, place *room.Place, limit time.Duration, send exchange) (err error) {
+	var conn *room.Conn
 	if place == nil {
-		if place, err = room.Enter(term, j.config.Pool, room.Record); err != nil {
-			return err
-		}
-		defer place.Leave()
+		conn, err = room.AcquireForRecord(term, j.config.Pool, limit)
+	} else {
+		conn, err = place.AcquireWithin(term, limit)
 	}
-	conn, err := place.AcquireWithin(term, limit)
 	if err != nil {
 		termctx.From(term).NoteFailure()
 		return fmt.Errorf("schedule: get a connection: %w", err)

@@ -32,6 +32,10 @@ const (
 			ELSE greatest(interruptions OPERATOR(pg_catalog.-) 1, 0) END WHERE ` + isJob
 )
 
+// recordWithin is how long after the end of the term a job waits for its last record, which queues with the service's
+// requests. It is half of the time that a supervisor waits by default. A job that returns late gets one more second.
+const recordWithin = 5 * time.Second
+
 // watchAttempt returns the function that records the result of the attempt. A clean stop is recorded at once, because
 // the next leader does not wait for the job to return. A run that a lost term has cut short stays without an end.
 //
@@ -45,15 +49,18 @@ func (j *Job) watchAttempt(term context.Context, place *room.Place, table string
 		values := append([]any{termctx.From(term).Election, j.config.Name, began}, more...)
 		return j.execute(ctx, place, fmt.Sprintf(statement, table), values)
 	}
+	overSince := sync.OnceValue(time.Now) // called when the term has ended
 	resign := sync.OnceFunc(func() {
-		if !isLost(term) {
+		if overSince(); !isLost(term) {
 			_ = record(nil, resignSQL) // the job's transaction may still use its place
 		}
 	})
 	stopWatching := context.AfterFunc(term, resign)
 	return func(result error) {
 		defer cancel()
-		defer context.AfterFunc(term, func() { time.AfterFunc(time.Second, cancel) })()
+		defer context.AfterFunc(term, func() {
+			time.AfterFunc(max(recordWithin-time.Since(overSince()), time.Second), cancel)
+		})()
 		stopWatching()
 		isOver := term.Err() != nil
 		if isOver {

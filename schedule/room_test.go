@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -18,7 +19,6 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
-	"github.com/plexsphere/leader-exporter/loop"
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
@@ -130,18 +130,64 @@ func TestStoppedJobKeepsNoPoolInMemory(t *testing.T) {
 	})
 }
 
-// T13: A pass that uses the pool without a guard is named too.
-func TestPassOnAFullPoolIsNamed(t *testing.T) {
-	t.Parallel()
-	pool := database(t).Pool(t, func(c *pgxpool.Config) { c.MaxConns = 1 })
-	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "").start(t)
-	ticker, err := loop.NewTicker(loop.Config{Name: "sweep", Every: time.Millisecond, Leader: r.elector, Logger: r.Logger},
-		func(ctx context.Context) error {
-			return pool.AcquireFunc(ctx, func(*pgxpool.Conn) error { return pool.Ping(ctx) })
-		})
-	if err != nil {
-		t.Fatal(err)
+// keepFull lets clients send one request after another, until the test ends.
+func keepFull(t *testing.T, pool *pgxpool.Pool, clients int, takes time.Duration) {
+	t.Helper()
+	before := pool.Stat().EmptyAcquireCount()
+	for range clients {
+		go func() {
+			for t.Context().Err() == nil {
+				_ = pool.AcquireFunc(t.Context(), func(*pgxpool.Conn) error { time.Sleep(takes/2 + rand.N(takes)); return nil })
+			}
+		}()
 	}
-	go func() { _ = ticker.Run(t.Context()) }()
-	r.awaitThat(t, "a warning", func() bool { return len(r.logs.With("the pool is full loop=sweep max_conns=1")) > 0 })
+	pgtest.Eventually(t, maxWait, "requests queue", func() (bool, string) {
+		return pool.Stat().EmptyAcquireCount() > before+int64(clients), ""
+	})
+}
+
+// S9: A job uses one connection from its admission to its commit. Had it returned the connection in between, the next
+// job could have counted on it.
+func TestJobKeepsItsConnectionUntilItsTransaction(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	var acquires, byThen atomic.Int32
+	pool := db.Pool(t, func(c *pgxpool.Config) {
+		c.PrepareConn = func(context.Context, *pgx.Conn) (bool, error) { acquires.Add(1); return true, nil }
+	})
+	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t)}, pool, "@yearly").start(t)
+	r.awaitLog(t, "lock acquired") // a standby would look for the row
+	job := r.job(t, "invoices", func(context.Context, pgx.Tx, time.Time) error {
+		byThen.Store(acquires.Load())
+		return nil
+	})
+	go func() { _ = job.Run(t.Context()) }()
+	r.awaitThat(t, "a run", func() bool { return byThen.Load() > 0 })
+	if byThen.Load() != 2 {
+		t.Errorf("%d connections were acquired, want one to read the row and one for the run", byThen.Load())
+	}
+}
+
+// S9: The pool's one warning names the job that waits, even if a long job has filled the pool before.
+func TestWarningNamesTheJobThatWaits(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "long")
+	pool := db.Pool(t, maxConns(1))
+	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "@yearly")
+	isRunning := make(chan struct{})
+	r.start(t, r.job(t, "long", func(context.Context, pgx.Tx, time.Time) error {
+		close(isRunning)
+		<-t.Context().Done()
+		return nil
+	}))
+	<-isRunning
+	time.Sleep(time.Second / 2) // so the long job is the first to have run for a check interval
+	late := r.job(t, "late", record)
+	go func() { _ = late.Run(t.Context()) }()
+	r.awaitLog(t, "background work waits for a connection")
+	if lines := r.logs.With("loop=long"); len(lines) > 0 {
+		t.Error(lines)
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/catch"
-	"github.com/plexsphere/leader-exporter/internal/room"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
@@ -41,7 +40,6 @@ func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (pan
 			slog.Duration("after", patience))
 	})
 	defer warning.Stop()
-	defer room.WatchPass(ctx, r.Logger, r.loop)()
 	limited, cancel := ctx, context.CancelFunc(func() {})
 	if r.Timeout > 0 {
 		limited, cancel = context.WithTimeout(ctx, r.Timeout)

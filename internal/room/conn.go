@@ -15,28 +15,22 @@ var ErrNoAnswer = errors.New("no answer from the database")
 // Conn is a connection that was borrowed from Pool.
 type Conn struct {
 	*pgxpool.Conn
-	Pool  *pgxpool.Pool
-	place *Place // can be nil
+	Pool   *pgxpool.Pool
+	keptBy *Place // see [Place.Keep]
+	seat   seats  // of a record
 }
 
-// Acquire borrows a connection for the place, which can be nil. It logs a long wait.
-func Acquire(ctx context.Context, pool *pgxpool.Pool, p *Place) (*Conn, error) {
-	defer WarnOfWait(ctx, pool)()
-	return acquire(ctx, pool, p)
-}
-
-// AcquireWithin is [Acquire] with a limit for the pool's login or ping, which may never be answered. It then returns an
-// error that wraps [ErrNoAnswer]. While the pool is full, it goes on waiting.
-func (p *Place) AcquireWithin(ctx context.Context, limit time.Duration) (*Conn, error) {
-	defer WarnOfWait(ctx, p.pool)()
+// acquireWithin has a limit for the pool's login or ping, which may never be answered. While the pool is full, it goes
+// on waiting.
+func acquireWithin(ctx context.Context, pool *pgxpool.Pool, limit time.Duration) (*Conn, error) {
 	for ; ; limit = min(2*limit, time.Minute) {
 		limited, cancel := context.WithTimeout(ctx, limit)
-		conn, err := acquire(limited, p.pool, p)
+		conn, err := acquire(limited, pool)
 		isLate := limited.Err() != nil && ctx.Err() == nil
 		if cancel(); err == nil || !isLate {
 			return conn, err
 		}
-		if !isFull(p.pool) {
+		if !isFull(pool) {
 			return nil, fmt.Errorf("%w: %w", err, ErrNoAnswer)
 		}
 	}
@@ -47,29 +41,25 @@ func isFull(pool *pgxpool.Pool) bool {
 	return stat.AcquiredConns() >= stat.MaxConns()
 }
 
-func acquire(ctx context.Context, pool *pgxpool.Pool, p *Place) (*Conn, error) {
+func acquire(ctx context.Context, pool *pgxpool.Pool) (*Conn, error) {
 	lent, err := pool.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{Conn: lent, Pool: pool, place: p}
-	if p != nil {
-		p.room.change(pool, func() { p.conn = c })
-	}
-	return c, nil
+	return &Conn{Conn: lent, Pool: pool}, nil
 }
 
 // Release returns the connection to its pool. If pgx has given it up and the server does not answer, the pool would
 // count it for 15 seconds. So Release takes it out after grace.
 func (c *Conn) Release(grace time.Duration) {
-	if p := c.place; p != nil { // first, or the room would promise this connection to another place
-		p.room.change(c.Pool, func() {
-			if p.conn == c {
-				p.conn = nil
-			}
-		})
+	if c.seat != nil {
+		defer c.seat.leave()
 	}
 	conn := c.Conn.Conn()
+	if c.keptBy != nil && !conn.IsClosed() && !conn.PgConn().IsBusy() && conn.PgConn().TxStatus() == 'I' {
+		c.keptBy.kept = &Conn{Conn: c.Conn, Pool: c.Pool}
+		return
+	}
 	if !conn.IsClosed() {
 		c.Conn.Release()
 		return

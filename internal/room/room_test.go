@@ -2,79 +2,16 @@ package room_test
 
 import (
 	"context"
-	"log/slog"
-	"slices"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/room"
-	"github.com/plexsphere/leader-exporter/internal/termctx"
-	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
-	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
-
-// rig has a pool on a scripted server, and work that keeps its place until it is told to leave.
-type rig struct {
-	t      *testing.T
-	pool   *pgxpool.Pool
-	logs   logtest.Lines
-	given  chan string
-	leaves map[string]context.CancelFunc
-}
-
-func newRig(t *testing.T, size int32) *rig {
-	t.Helper()
-	pool := leadertest.NewServer(t).Client("a").Pool(t, func(c *pgxpool.Config) { c.MaxConns = size })
-	return &rig{t: t, pool: pool, given: make(chan string, 100), leaves: map[string]context.CancelFunc{}}
-}
-
-// hold takes a connection for the service.
-func (r *rig) hold() (release func()) {
-	conn, err := r.pool.Acquire(r.t.Context())
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	r.t.Cleanup(conn.Release)
-	return conn.Release
-}
-
-func (r *rig) enter(kind room.Kind, names ...string) {
-	for _, name := range names {
-		ctx, leave := context.WithCancel(termctx.WithWork(r.t.Context(), name, slog.New(&r.logs)))
-		r.leaves[name] = leave
-		go func() {
-			place, err := room.Enter(ctx, r.pool, kind)
-			if err != nil {
-				return
-			}
-			defer place.Leave()
-			r.given <- name
-			if kind != room.Boot {
-				if conn, err := place.AcquireWithin(ctx, time.Second); err == nil {
-					defer conn.Release(0)
-				}
-			}
-			<-ctx.Done()
-		}()
-		synctest.Wait()
-	}
-}
-
-// want fails the test unless exactly these get a place within a second.
-func (r *rig) want(names ...string) {
-	r.t.Helper()
-	time.Sleep(time.Second)
-	var got []string
-	for len(r.given) > 0 {
-		got = append(got, <-r.given)
-	}
-	if !slices.Equal(got, names) {
-		r.t.Errorf("places for %q, want %q", got, names)
-	}
-}
 
 // S9: One connection stays free beside those of the service. Boot passes go first, and the others as they came.
 func TestPlacesLeaveAConnectionFree(t *testing.T) {
@@ -95,53 +32,175 @@ func TestPlacesLeaveAConnectionFree(t *testing.T) {
 	})
 }
 
-// S9: One place is given however full the pool is, and one record passes work that lasts.
+// S9: The only work needs no second connection.
 func TestOneMayAlwaysRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 3)
 		r.hold()
 		r.hold()
 		r.enter(room.Work, "a", "b")
-		r.enter(room.Record, "x", "y", "z")
-		r.want("a", "x")
-		r.leaves["x"]()
-		r.want("y")
-		r.leaves["a"]()
-		r.want()
-		r.leaves["y"]()
-		time.Sleep(time.Second)
-		if n := len(r.given); n != 2 {
-			t.Errorf("%d places, want those of b and z", n)
-		}
-	})
-}
-
-// S9: A full pool is no failure, however long it lasts, and logs one line for all that wait.
-func TestFullPoolLogsOneLine(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 1)
-		release := r.hold()
-		r.enter(room.Record, "a", "b", "c", "d")
-		time.Sleep(10 * time.Minute)
-		release()
 		r.want("a")
-		if lines := r.logs.With(""); len(lines) != 1 || r.pool.Stat().AcquiredConns() != 1 {
-			t.Errorf("%d connections in use; log: %q", r.pool.Stat().AcquiredConns(), lines)
+		r.leaves["a"]()
+		r.want("b")
+	})
+}
+
+// S9: Beside a long job, requests keep the pool full. However slow they are, other work gets its places.
+func TestRequestsThatKeepThePoolFullStarveNoWork(t *testing.T) {
+	for _, takes := range []time.Duration{2 * time.Millisecond, 200 * time.Millisecond, time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, 4)
+			r.hold()
+			r.enter(room.Work, "long")
+			r.want("long")
+			r.keepFull(5, takes)
+			const rounds = 100
+			ctx, cancel := context.WithTimeout(r.named("short"), rounds*10*takes)
+			defer cancel()
+			for i := range rounds {
+				place, err := room.Enter(ctx, r.pool, room.Work)
+				if err != nil {
+					t.Fatalf("requests of %v: only %d places", takes, i)
+				}
+				place.Leave()
+			}
+		})
+	}
+}
+
+// S9: Work that waits in vain for a second connection leaves the last one to the service for most of the time.
+func TestWaitingWorkGivesTheLastConnectionBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 3)
+		r.hold()
+		r.enter(room.Work, "long", "waits")
+		delayed := 0
+		for range 1000 {
+			time.Sleep(7 * time.Millisecond)
+			if waited := r.request(0); waited > 10*time.Millisecond {
+				t.Fatal("a request has waited for", waited)
+			} else if waited > 0 {
+				delayed++
+			}
+		}
+		if r.want("long"); delayed > 250 {
+			t.Errorf("%d of 1000 requests had to wait", delayed)
 		}
 	})
 }
 
-// S9: A wait that begins soon after a warning is logged too.
-func TestLaterWaitGetsTheNextLine(t *testing.T) {
+// S9: From its admission until its transaction, work has its connection. The next work cannot take it for a free one.
+func TestPlaceKeepsItsConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 3)
+		r.hold()
+		place, _ := room.Enter(t.Context(), r.pool, room.Work)
+		r.enter(room.Work, "next")
+		r.want()
+		conn, _ := place.AcquireWithin(t.Context(), time.Second)
+		place.Keep(conn)
+		conn.Release(0)
+		r.want()
+		place.Leave()
+		r.want("next")
+		if r.leaves["next"](); r.request(time.Second) > 0 || r.pool.Stat().AcquiredConns() != 1 {
+			t.Errorf("%d connections in use", r.pool.Stat().AcquiredConns())
+		}
+	})
+}
+
+// S9: A connection that is still in a transaction goes back to the pool, which closes it.
+func TestPlaceKeepsNoUnusableConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 1)
-		r.hold()
-		r.enter(room.Record, "early")
-		time.Sleep(time.Minute)
-		r.enter(room.Work, "late", "later")
-		time.Sleep(time.Hour)
-		if lines := r.logs.With(""); len(lines) != 2 {
-			t.Errorf("log: %q", lines)
+		place, _ := room.Enter(t.Context(), r.pool, room.Work)
+		defer place.Leave()
+		conn, _ := place.AcquireWithin(t.Context(), time.Second)
+		place.Keep(conn)
+		_, err := conn.Begin(t.Context())
+		conn.Release(0)
+		conn, _ = place.AcquireWithin(t.Context(), time.Second)
+		defer conn.Release(0)
+		if status := conn.Conn.Conn().PgConn().TxStatus(); err != nil || status != 'I' {
+			t.Errorf("status %c, error %v", status, err)
 		}
+	})
+}
+
+// S9: The pool's hooks and logins take longer than a hold. No try interrupts one, or opens more than it needs.
+func TestTriesWasteNoConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 10, func(c *pgxpool.Config) {
+			c.PrepareConn = func(ctx context.Context, _ *pgx.Conn) (bool, error) {
+				sleep(ctx, 30*time.Millisecond)
+				return ctx.Err() == nil, ctx.Err()
+			}
+			c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
+		})
+		r.enter(room.Work, "long")
+		r.want("long")
+		r.request(0) // one is idle now
+		r.client.Delay(200 * time.Millisecond)
+		r.enter(room.Work, "second")
+		if r.wantWithin(5*time.Second, "second"); r.logins.Load() != 3 {
+			t.Errorf("%d logins for two pieces of work", r.logins.Load())
+		}
+		r.client.Delay(0)
+		for range 7 {
+			r.hold()
+		}
+		r.enter(room.Work, "in vain")
+		if r.wantWithin(time.Minute); r.logins.Load() != 10 {
+			t.Errorf("%d logins for a pool of 10", r.logins.Load())
+		}
+	})
+}
+
+// S9: If the pool lends nothing, work gets its place, so that it meets the fault and reports it.
+func TestWorkMeetsTheFaultsOfThePool(t *testing.T) {
+	for name, fault := range map[string]func(context.Context) error{
+		"error":     func(context.Context) error { return errors.New("refused") },
+		"no answer": func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() },
+		"panic":     func(context.Context) error { panic("no tenant") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, 8, func(c *pgxpool.Config) { c.ConnConfig.Tracer = faultyTracer(fault) })
+				r.enter(room.Boot, "a", "b", "c")
+				r.wantWithin(11*time.Second, "a", "b", "c")
+			})
+		})
+	}
+}
+
+// faultyTracer makes each request to the pool fail.
+type faultyTracer func(context.Context) error
+
+func (f faultyTracer) TraceAcquireStart(ctx context.Context, _ *pgxpool.Pool, _ pgxpool.TraceAcquireStartData,
+) context.Context {
+	failed, cancel := context.WithCancelCause(ctx)
+	cancel(f(ctx))
+	return failed
+}
+
+func (faultyTracer) TraceAcquireEnd(context.Context, *pgxpool.Pool, pgxpool.TraceAcquireEndData) {}
+func (faultyTracer) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData)             {}
+
+func (faultyTracer) TraceQueryStart(ctx context.Context, _ *pgx.Conn, _ pgx.TraceQueryStartData) context.Context {
+	return ctx
+}
+
+// S9: A boot pass that has not yet taken its connection counts as if it had.
+func TestBootPassesLeaveAConnectionFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 4)
+		r.hold()
+		r.enter(room.Boot, "a", "b", "c")
+		r.enter(room.Work, "work")
+		r.want("a", "b")
+		r.leaves["a"]()
+		r.want("c")
+		r.leaves["b"]()
+		r.want("work")
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,33 +38,6 @@ func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) (stop
 	}
 	timer := time.AfterFunc(patience, look)
 	return func() { isOver.Store(true); timer.Stop() }
-}
-
-// WatchPass logs if a pass lasts for check intervals and finds the elector's pool full. A pass that uses the pool
-// directly may be waiting there, and nothing else would say so.
-func WatchPass(ctx context.Context, logger *slog.Logger, loop string) (stop func()) {
-	t := termctx.From(ctx)
-	if t == nil || t.Pool == nil {
-		return func() {}
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		ticker := time.NewTicker(t.Interval)
-		defer ticker.Stop()
-		for wasFull := false; !wasFull; wasFull = isFull(t.Pool) {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-			}
-		}
-		if roomOf(t.Pool).mayWarn() {
-			logger.WarnContext(ctx, "background loop may wait for a connection, because the pool is full",
-				slog.String("loop", loop), slog.Int("max_conns", int(t.Pool.Stat().MaxConns())))
-		}
-	})
-	return func() { cancel(); watching.Wait() }
 }
 
 func (r *room) hasWarnedSince(t time.Time) bool {

@@ -1,0 +1,142 @@
+package room
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// Kind says what a place is for.
+type Kind int
+
+// The kinds of places.
+const (
+	Boot Kind = iota // a pass for which readiness waits; it takes its connections itself
+	Work             // a transaction that runs a function of the application
+	kinds
+)
+
+// Place is the right to one connection of a pool. It is not safe for concurrent use.
+type Place struct {
+	pool *pgxpool.Pool
+	room *room
+	kind Kind
+	kept *Conn // until the work takes it; in the pool, the next work could borrow it as its second one
+}
+
+// Enter waits for a place, and logs a long wait. It fails only if ctx ends.
+func Enter(ctx context.Context, pool *pgxpool.Pool, kind Kind) (*Place, error) {
+	defer WarnOfWait(ctx, pool)()
+	p := &Place{pool: pool, room: roomOf(pool), kind: kind}
+	if queue := p.room.queues[kind]; queue.take(ctx) {
+		defer queue.leave()
+	}
+	for ctx.Err() == nil {
+		isGiven, rest := p.try(ctx)
+		if isGiven {
+			return p, nil
+		}
+		p.room.rest(ctx, rest)
+	}
+	return nil, errEnded(ctx)
+}
+
+func errEnded(ctx context.Context) error {
+	return fmt.Errorf("leader: wait for room in the pool: %w", ctx.Err())
+}
+
+// try gives the place, or returns how long to rest before the next try.
+func (p *Place) try(ctx context.Context) (isGiven bool, rest time.Duration) {
+	if boots := p.room.queues[Boot]; p.kind == Work { // for each try, work queues behind the boot passes
+		if !boots.take(ctx) {
+			return false, 0
+		}
+		defer boots.leave()
+	}
+	if p.need() > int(p.pool.Stat().MaxConns()-p.room.places[Work].Load()) {
+		return false, longestHold
+	}
+	conns, rest := borrow(ctx, p.pool, p.need)
+	if isGiven = rest == 0 && ctx.Err() == nil; isGiven {
+		p.room.places[p.kind].Add(1)
+		if p.kind == Work && len(conns) > 0 {
+			p.kept, conns = conns[0], conns[1:]
+		}
+	}
+	release(conns)
+	return isGiven, rest
+}
+
+// need returns how many connections the pool must lend at once. While the place is first in its queue, that number can
+// only fall.
+func (p *Place) need() int {
+	switch boots := p.room.places[Boot].Load(); {
+	case boots > 0 || p.room.places[Work].Load() > 0:
+		return 2 + int(boots) // each boot pass may yet take one
+	case p.kind == Work:
+		return 1
+	default:
+		return 0
+	}
+}
+
+// rest returns after d, or when a place is given up.
+func (r *room) rest(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-r.left:
+	case <-ctx.Done():
+	}
+}
+
+// Leave gives the place up. The place can be nil.
+func (p *Place) Leave() {
+	if p == nil {
+		return
+	}
+	if p.kept != nil {
+		p.kept.Release(0)
+	}
+	p.room.places[p.kind].Add(-1)
+	select {
+	case p.room.left <- struct{}{}:
+	default:
+	}
+}
+
+// AcquireWithin returns the connection that the place has kept, or else borrows one. It logs a long wait. If the pool's
+// login or ping gets no answer within limit, it returns an error that wraps [ErrNoAnswer].
+func (p *Place) AcquireWithin(ctx context.Context, limit time.Duration) (*Conn, error) {
+	if conn := p.takeKept(); conn != nil {
+		return conn, nil
+	}
+	defer WarnOfWait(ctx, p.pool)()
+	return acquireWithin(ctx, p.pool, limit)
+}
+
+// Acquire is [Place.AcquireWithin] without a limit. The place can be nil.
+func Acquire(ctx context.Context, pool *pgxpool.Pool, p *Place) (*Conn, error) {
+	if conn := p.takeKept(); conn != nil {
+		return conn, nil
+	}
+	defer WarnOfWait(ctx, pool)()
+	return acquire(ctx, pool)
+}
+
+func (p *Place) takeKept() (conn *Conn) {
+	if p != nil {
+		conn, p.kept = p.kept, nil
+	}
+	return conn
+}
+
+// Keep makes the next Release of conn leave it with the place, if it is still usable. The place can be nil.
+func (p *Place) Keep(conn *Conn) {
+	if p != nil {
+		conn.keptBy = p
+	}
+}

@@ -1,0 +1,63 @@
+package room_test
+
+import (
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/room"
+)
+
+// S9: A record passes work that has all places, and work that waits.
+func TestRecordPassesWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 2)
+		r.enter(room.Work, "a", "b")
+		r.want("a")
+		r.enter(record, "x")
+		r.want("x")
+	})
+}
+
+// S9: On a full pool, as many records wait side by side as it has connections. A request queues behind no more.
+func TestRecordsWaitSideBySide(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const records, takes = 1000, 2 * time.Millisecond
+		r := newRig(t, 4)
+		r.keepFull(24, 100*time.Millisecond) // a request waits for about half a second
+		begin := time.Now()
+		var running sync.WaitGroup
+		for range records {
+			running.Go(func() {
+				conn, _ := room.AcquireForRecord(r.named("job"), r.pool, time.Minute)
+				time.Sleep(takes)
+				conn.Release(0)
+			})
+		}
+		synctest.Wait()
+		before := r.pool.Stat().AcquireCount()
+		r.request(0)
+		ahead := r.pool.Stat().AcquireCount() - before
+		running.Wait()
+		if took := time.Since(begin); ahead > 24+4 || took > records/3*time.Second/2 {
+			t.Errorf("a request has waited behind %d others, and the last record for %v", ahead, took)
+		}
+	})
+}
+
+// S9: Records that wait for a lock on their table leave half of the pool to the service. The wait of the others is
+// logged.
+func TestBlockedRecordsLeaveHalfOfThePool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 4)
+		r.enter(record, "a", "b", "c")
+		r.wantWithin(time.Minute, "a", "b")
+		if lines := r.logs.With("waits for a connection"); len(lines) != 1 || !strings.Contains(lines[0], "in_use=2") {
+			t.Errorf("log: %q", lines)
+		}
+		r.leaves["a"]()
+		r.want("c")
+	})
+}
