@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -31,7 +30,7 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 	// The job waits for its turns outside of Do, so that a drain does not wait for it.
 	begin := time.Now()
 	if r.attempt.interruptions > 0 {
-		release, isTaken := takeTurnOfInterrupted(term, r.attempt.interruptions)
+		release, isTaken := takeTurn(term, r.attempt.interruptions)
 		if !isTaken {
 			return 0, false
 		}
@@ -63,21 +62,6 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 		return err
 	})
 	return wait, ok
-}
-
-// takeTurnOfInterrupted lets interrupted jobs run one at a time, so that the one which crashes the process does not
-// take the others with it. A healthy job may run for hours, so the turn passes on after a while. That while grows with
-// each interruption, until it outlasts the time to the crash.
-func takeTurnOfInterrupted(term context.Context, interruptions int) (release func(), isTaken bool) {
-	const firstTurn, mostGrowths = 10 * time.Second, 8
-	type interrupted struct{}
-	turn := shared(term, interrupted{}, make(chan struct{}, 1))
-	if !take(term, turn) {
-		return nil, false
-	}
-	pass := sync.OnceFunc(func() { <-turn })
-	timer := time.AfterFunc(firstTurn<<(2*min(interruptions-1, mostGrowths)), pass)
-	return func() { timer.Stop(); pass() }, true
 }
 
 // holdBack returns how long a job that may crash its process must still wait. The wait counts from the stored attempt,
