@@ -72,9 +72,11 @@ func Skip(ctx context.Context, db DB, job Ref) (next time.Time, err error) {
 		if err != nil {
 			return err
 		}
-		next = c.Next(o.now)
+		meant := c.Meant(o.due)
+		covered := later(o.now, meant)
+		next = c.Next(covered)
 		return o.exec(ctx, `UPDATE %s SET next_due = $3, missed = missed + $4`, o.tables.DueTimes,
-			next, 1+c.Count(o.due, o.now))
+			next, 1+c.Count(meant, covered))
 	})
 	if err != nil {
 		return time.Time{}, err

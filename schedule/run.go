@@ -93,12 +93,13 @@ func (j *Job) run(term context.Context, place *room.Place, r row, now time.Time)
 	}
 	next := r
 	next.lastDue, next.lastSuccess = due, now
-	covered := now
+	meant := j.calendarOf(r).Meant(due)
+	covered := later(now, meant)
 	if j.isAdded(r) {
-		covered = due
+		covered = meant
 	}
 	next = j.plan(next, covered)
-	next.missed += j.calendarOf(r).Count(due, covered)
+	next.missed += j.calendarOf(r).Count(meant, covered)
 	if j.inside != nil {
 		err = j.write(term, place, r, next, func(tx pgx.Tx) (err error) {
 			panicked, err = j.runner.Call(term, func(ctx context.Context) error { return j.runInside(ctx, tx, due) })

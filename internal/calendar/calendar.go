@@ -95,6 +95,22 @@ func (c Calendar) offset(at time.Time) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
+// Meant returns the due time for which a stored one stands. That is the stored one itself, unless it was computed
+// before the zone got new rules. It can then be a few hours early, and the job must not run again after those hours.
+//
+// A run that an operator has added stands for no other. Its time is read from a clock, so it is no whole second.
+func (c Calendar) Meant(stored time.Time) time.Time {
+	const largestChange = 3 * time.Hour
+	if c.wall == nil || c.zone.String() == "UTC" || stored.Nanosecond() != 0 {
+		return stored
+	}
+	due := c.Next(stored.Add(-time.Nanosecond))
+	if early := due.Sub(stored); early > largestChange || c.Next(stored.Add(-early-time.Nanosecond)).Before(due) {
+		return stored // it is too early, or as close to the due time before
+	}
+	return due
+}
+
 // Count returns the number of due times that are later than after, and not later than until. Of a cron spec it counts
 // at most a million.
 func (c Calendar) Count(after, until time.Time) (n int64) {

@@ -75,3 +75,25 @@ func TestSpecs(t *testing.T) {
 		}
 	}
 }
+
+// S4: A due time that was stored by the zone's earlier rules stands for the one just after it.
+func TestStoredTimeOfEarlierRulesStandsForTheNewOne(t *testing.T) {
+	for _, c := range [][4]string{ // spec, zone, stored local time, meant local time
+		{"0 3 * * *", "Asia/Almaty", "02 02:00:00", "02 03:00:00"},
+		{"0 3,15 * * *", "Asia/Almaty", "02 14:30:00", "02 15:00:00"},
+		{"30 0 * * *", "Asia/Almaty", "01 23:30:00", "02 00:30:00"},
+		{"0 3 * * *", "Asia/Almaty", "02 03:00:00", "02 03:00:00"},
+		{"0 3 * * *", "Asia/Almaty", "02 04:00:00", "02 04:00:00"},               // late
+		{"0 3 * * *", "Asia/Almaty", "01 22:00:00", "01 22:00:00"},               // no zone changes that much
+		{"0 3 * * *", "Asia/Almaty", "02 02:00:00.000001", "02 02:00:00.000001"}, // added by hand
+		{"0 */2 * * *", "Asia/Almaty", "02 03:00:00", "02 03:00:00"},             // early or late
+		{"0 3 * * *", "UTC", "02 02:00:00", "02 02:00:00"},
+		{"@every 1h", "Asia/Almaty", "02 02:50:00", "02 02:50:00"},
+	} {
+		calendar := calendarOf(t, c[0], c[1])
+		stored, _ := time.ParseInLocation(time.DateTime, "2024-03-"+c[2], calendar.zone)
+		if got := calendar.Meant(stored).In(calendar.zone).Format("02 15:04:05.999999"); got != c[3] {
+			t.Errorf("%q: %s", c, got)
+		}
+	}
+}

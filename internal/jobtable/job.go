@@ -113,7 +113,7 @@ func (j *Job) runsTooLong(now time.Time) bool {
 		return false
 	}
 	c, err := calendar.Stored(j.Spec, j.Zone)
-	return err == nil && now.Sub(c.Next(j.Began)) > OverdueAfter
+	return err == nil && min(now.Sub(c.Next(j.Began)), now.Sub(c.Next(c.Meant(j.NextDue)))) > OverdueAfter
 }
 
 // waitsTooLong reports whether a leader that has the job would have begun an attempt by now.

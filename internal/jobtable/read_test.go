@@ -37,6 +37,7 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 			('just resumed',          -60,  NULL, NULL, NULL, NULL, 0, 0, NULL, -1),
 			('long run has ended',    -59,  -60,  -60,  -60,  -1,   7, 0, NULL, NULL),
 			('runs after skip',       -5,   NULL, -5,   -5,   NULL, 7, 3, -60,  NULL),
+			('runs by old rules',     -30,  NULL, -30,  -30,  NULL, 7, 0, NULL, NULL),
 			('runs in a local zone',  -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
 			('runs late',             -600, NULL, -600, -14,  NULL, 7, 0, NULL, NULL),
 			('runs once in 90 years', -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
@@ -48,7 +49,10 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 			CASE WHEN name ~ 'local' THEN 'Local' ELSE 'UTC' END, at(next_due), at(last_due) FROM cases;
 		INSERT INTO plexsphere_schedule_attempts (election, name, due, began, ended, term, failures, error_at, paused_until)
 		SELECT '1886156915/1', name, at(due), at(began), at(ended), term, failures, at(error_at), at(paused_until)
-		FROM cases`)
+		FROM cases;
+		UPDATE plexsphere_schedule SET zone = 'Asia/Almaty', next_due = date_trunc('minute', next_due),
+			spec = to_char(at(-20) AT TIME ZONE 'Asia/Almaty', 'MI HH24 * * *') WHERE name ~ 'rules';
+		UPDATE plexsphere_schedule_attempts SET due = date_trunc('minute', due) WHERE name ~ 'rules'`)
 	hold := fmt.Sprintf("SELECT pg_advisory_lock(%s)", lockkey.BackgroundLeader().Term(7))
 	if _, err := db.Connect(t).Exec(t.Context(), hold); err != nil {
 		t.Fatal(err)
@@ -64,7 +68,8 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 		"hangs in a retry: overdue true 3", "late: overdue false 0", "late after pause: overdue false 0",
 		"paused: paused false 3",
 		"a little late: ok false 0", "done by old code: ok false 0", "just resumed: ok false 0",
-		"long run has ended: ok false 0", "runs after skip: running true 3", "runs in a local zone: running true 0",
+		"long run has ended: ok false 0", "runs after skip: running true 3", "runs by old rules: running true 0",
+		"runs in a local zone: running true 0",
 		"runs late: running true 0", "runs once in 90 years: running true 0", "runs with an odd spec: running true 0",
 		"skipped: ok false 3",
 	}, got); diff != "" {
