@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -87,6 +88,16 @@ func (b *bench) buildExporters(ctx context.Context) error {
 		return err
 	}
 	return build.Commands(ctx, b.folder)
+}
+
+// buildProgram builds a command of this folder with the libraries of the module, and returns its path.
+func (b *bench) buildProgram(ctx context.Context, module, name string) (string, error) {
+	program := filepath.Join(b.folder, name+"-"+filepath.Base(module))
+	if out, err := exec.CommandContext(ctx, "go", "-C", module, "build", "-trimpath", "-o", program,
+		filepath.Join(b.root, "dev", "bench", name, "main.go")).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build %s: %w\n%s", name, err, out)
+	}
+	return program, nil
 }
 
 func (b *bench) logf(format string, args ...any) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"os/exec"
-	"path/filepath"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/schedule"
@@ -23,11 +22,10 @@ func (b *bench) measureJobCost(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = server.Close() }()
-	programs := [2]string{filepath.Join(b.folder, "jobcost"), filepath.Join(b.released, "jobcost")}
+	var programs [2]string
 	for i, module := range []string{b.root, b.released} {
-		if out, err := exec.CommandContext(ctx, "go", "-C", module, "build", "-trimpath", "-o", programs[i],
-			filepath.Join(b.root, "dev", "bench", "jobcost", "main.go")).CombinedOutput(); err != nil {
-			return fmt.Errorf("build jobcost: %w\n%s", err, out)
+		if programs[i], err = b.buildProgram(ctx, module, "jobcost"); err != nil {
+			return err
 		}
 	}
 	few := b.plan.targets
@@ -49,7 +47,7 @@ func (b *bench) measureJobCost(ctx context.Context) error {
 		} else {
 			err = cmp.Or(released.measure(ctx, server, programs[1], kind, few), b.add(row{
 				what: "statements of a run of `" + kind + "`, with the first reading", ours: ofFew.statements,
-				alternative: b.plan.release, theirs: released.statements, maxRatio: 1,
+				alternative: releasePrefix + b.plan.release, theirs: released.statements, maxRatio: 1,
 			}))
 		}
 		if err := cmp.Or(err, b.add(row{

@@ -85,6 +85,7 @@ func parts() []part {
 		{"elector", measureElector},
 		{"guard", measureGuard},
 		{"schedule", measureSchedule},
+		{"pool", measurePool},
 		{"handover", measureHandover},
 		{"standbys", measureStandbys},
 		{"rules", measureRules},

@@ -52,6 +52,7 @@ type row struct {
 	theirs      samples
 	maxRatio    float64 // target for ours divided by theirs; 0 if there is none
 	maxValue    float64 // target for ours; 0 if there is none
+	minValue    float64 // the same, if more is better
 }
 
 func (r row) ratio() float64 { return r.ours.median() / r.theirs.median() }
@@ -61,6 +62,8 @@ func (r row) miss() string {
 	switch name := cmp.Or(r.means, r.what); {
 	case r.maxValue > 0 && r.ours.median() > r.maxValue:
 		return fmt.Sprintf("%s: %s %s, want at most %s", name, number(r.ours.median()), r.unit, number(r.maxValue))
+	case r.minValue > 0 && r.ours.median() < r.minValue:
+		return fmt.Sprintf("%s: %s %s, want at least %s", name, number(r.ours.median()), r.unit, number(r.minValue))
 	case r.maxRatio > 0 && !(r.ratio() <= r.maxRatio):
 		return fmt.Sprintf("%s: ratio %s to %s, want at most %s", name, number(r.ratio()), r.alternative,
 			number(r.maxRatio))

@@ -17,6 +17,7 @@ func TestTableNamesOnlyMissedTargets(t *testing.T) {
 		{what: "scrape", unit: "µs", ours: samples{9}, alternative: "SELECT 1", theirs: samples{1}, maxRatio: 8},
 		{what: "share", unit: "%", ours: samples{2, 3}, maxValue: 2},
 		{what: "conns", ours: samples{0}, alternative: "x", theirs: samples{0}, maxValue: 1},
+		{what: "runs", unit: "%", ours: samples{80}, minValue: 90},
 	})
 	const want = `| measurement | unit | result | compared with | its result | ratio |
 |---|---|---|---|---|---|
@@ -24,10 +25,13 @@ func TestTableNamesOnlyMissedTargets(t *testing.T) {
 | scrape | µs | 9.00 | SELECT 1 | 1.00 | 9.00 |
 | share | % | 2.50 (2.00 to 3.00) |  |  |  |
 | conns |  | 0 | x | 0 |  |
+| runs | % | 80.0 |  |  |  |
 
 **Missed:** scrape: ratio 9.00 to SELECT 1, want at most 8.00.
 
 **Missed:** share: 2.50 %, want at most 2.00.
+
+**Missed:** runs: 80.0 %, want at least 90.0.
 `
 	if got != want {
 		t.Errorf("%s\nwant\n%s", got, want)

@@ -26,7 +26,8 @@ const (
 	sqlExporter      = "sql_exporter"
 	postgresExporter = "postgres_exporter"
 	releaseCommit    = "a23ae78"
-	released         = "release " + releaseCommit
+	releasePrefix    = "release "
+	released         = releasePrefix + releaseCommit
 )
 
 // lockQuery finds the leader, as you would write it for an exporter with custom queries.
