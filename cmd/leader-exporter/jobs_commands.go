@@ -21,6 +21,7 @@ func (c *jobsCommand) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.fallBack(all)
 	jobs := slices.DeleteFunc(all, func(j jobtable.Job) bool { return !c.isWanted(j) })
 	if len(jobs) == 0 && c.job.Election != "" {
 		return fmt.Errorf("election %q has no jobs: without --election, the list shows those of all", c.job.Election)

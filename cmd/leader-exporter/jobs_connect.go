@@ -62,7 +62,7 @@ func (c *jobsCommand) chooseTarget(all []config.Target) (config.Target, error) {
 func (c *jobsCommand) leaderDatabases(ctx context.Context, file config.Config, except string) (names []string) {
 	wasHeld := c.pastLocks(file)
 	for _, lock := range targets.Poll(ctx, c.targets, file, wasHeld) {
-		if lock.Datname != except && c.isWanted(jobtable.Job{Election: lock.Key}) &&
+		if job := (jobtable.Job{Election: lock.Key}); lock.Datname != except && (c.isWanted(job) || c.isNamed(job)) &&
 			(lock.Holder != nil || wasHeld(lock.Target, lock.Datname, lock.Lock)) {
 			names = append(names, lock.Datname)
 		}

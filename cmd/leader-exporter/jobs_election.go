@@ -4,14 +4,30 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // isWanted reports whether --election selects the job.
 func (c *jobsCommand) isWanted(j jobtable.Job) bool {
 	return jobtable.IsElection(j.Election, c.elections.Resolve(c.job.Election))
+}
+
+// fallBack lets --election mean the election of that name, if a lock has the name too but none of the jobs.
+func (c *jobsCommand) fallBack(all []jobtable.Job) {
+	if !slices.ContainsFunc(all, c.isWanted) && slices.ContainsFunc(all, c.isNamed) {
+		c.elections = slices.DeleteFunc(slices.Clone(c.elections), func(l lockwatch.Lock) bool {
+			return l.Name == c.job.Election
+		})
+	}
+}
+
+// isNamed reports whether --election selects the job if the names of locks do not count.
+func (c *jobsCommand) isNamed(j jobtable.Job) bool {
+	return jobtable.IsElection(j.Election, c.job.Election)
 }
 
 // electionName returns what --election accepts for the stored key: a name if one is known, or else the key.
@@ -35,6 +51,7 @@ func (c *jobsCommand) chooseElection(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
+	c.fallBack(all)
 	var found, others []jobtable.Job
 	for _, j := range all {
 		switch {

@@ -120,6 +120,20 @@ func TestJobsPrefersTheConfiguredElection(t *testing.T) {
 	wantJobs(t, exitFailed, "no such job", "resume", "invoices")
 }
 
+func TestJobsFallsBackFromALockWithoutJobsToTheElectionOfItsName(t *testing.T) {
+	_, execute := releasedJobs(t)
+	execute(schedule.AttemptsSQL)
+	file := "--config.file=" + string(newTestFile(t,
+		`targets: [{name: a, dsn: "${LEADER_EXPORTER_DSN}", locks: [{name: billing, key: "42"}]}]`))
+	wantJobs(t, exitOK, `^NAME.*\n.* billing .*\nsweep +billing .*\nleader-exporter`, file, "--election=billing")
+	wantJobs(t, exitOK, `^job sweep is paused .* \(election billing\)\n$`, file, "--election=billing", "pause", "sweep")
+	wantJobs(t, exitOK, `sweep .*overdue`, file, "--election=background-leader")
+
+	execute(`INSERT INTO plexsphere_schedule VALUES ('42', 'own', '@daily', 'UTC', now())`)
+	wantJobs(t, exitOK, `^NAME.*\nown .*\n$`, file, "--election=billing")
+	wantJobs(t, exitFailed, "belongs to another election", file, "--election=billing", "resume", "sweep")
+}
+
 func TestJobsPrintsNamesAndErrorsAsText(t *testing.T) {
 	_, execute := releasedJobs(t)
 	execute(strings.ReplaceAll(schedule.AttemptsSQL+`; TRUNCATE plexsphere_schedule;
