@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -139,7 +138,7 @@ func TestConversionWaitsForTheOlderExporter(t *testing.T) {
 		must(t, older.Close())
 		time.Sleep(time.Second)
 		synctest.Wait()
-		same(t, "terms", inFile(t, path), slices.Insert(want, 0, found))
+		same(t, "terms", inFile(t, path), want)
 	})
 }
 

@@ -41,7 +41,7 @@ func RestoreGaps(source any, terms []Entry) {
 
 // Sync saves all changes, and waits for the disk.
 func (s Synchronous) Sync() error {
-	s.queueLastSeen()
+	s.queueGrown()
 	err := s.save()
 	if errors.Is(err, errInUse) {
 		time.Sleep(time.Second)

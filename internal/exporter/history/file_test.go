@@ -161,7 +161,8 @@ func TestNewExporterTakesOverTheFile(t *testing.T) {
 		}
 		time.Sleep(time.Second) // the new exporter tries again every second
 		synctest.Wait()
-		want := append(eu(secondToo), history.Entry{Target: "us", Term: ended(50, 60, 3)}, eu(first)[0])
+		second.LastSeen = secondToo.LastSeen
+		want := append(eu(second), history.Entry{Target: "us", Term: ended(50, 60, 3)}, eu(first)[0])
 		same(t, "terms", all(t, after, history.Query{}), want)
 		same(t, "terms in the file", inFile(t, path), want)
 		if len(logs.With("")) != 2 || len(logs.With("history saved again")) != 1 {

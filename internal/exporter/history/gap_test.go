@@ -123,3 +123,49 @@ func TestLineWithAnInvalidGapIsDamage(t *testing.T) {
 	}
 	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "of a later release 5-9")
 }
+
+func TestGapThatALeaderEndsIsSavedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path, first, next := filepath.Join(t.TempDir(), "history"), open(0, 1), open(35, 2)
+		s, _ := openStore(t, path)
+		see(s, &first, "leads", 0, 9, first)
+		synctest.Wait()
+		see(s, nil, "free", 10, 34, ended(0, 10, 1))
+		see(s, &next, "leads", 35, 40, next)
+		synctest.Wait()
+		same(t, "gaps", describe(inFile(t, path)[1].Gaps), "free 10-34")
+	})
+}
+
+// A first exporter of an earlier release may have saved only the start of a gap that both saw.
+func TestNewExporterAddsTheGapsThatTheFileLacks(t *testing.T) {
+	path, _ := saved(t, open(0, 1))
+	before, _ := openStore(t, path)
+	after, _ := openStore(t, path)
+	first, next := open(0, 1), open(35, 2)
+	see(after, &first, "leads", 5, 9)
+	see(after, nil, "free", 10, 34, ended(0, 10, 1))
+	see(after, &next, "leads", 35, 40, next)
+	before.Record("eu", changed(ended(0, 10, 1), open(35, 2)))
+	must(t, before.Close())
+	must(t, after.Close())
+	same(t, "gaps", describe(inFile(t, path)[1].Gaps), "free 10-34")
+}
+
+func TestHandoverDuringARolloutIsNoGap(t *testing.T) {
+	path, _ := saved(t, open(0, 1))
+	before, _ := openStore(t, path)
+	after, _ := openStore(t, path)
+	for s, last := range map[*history.Store]int{before: 11, after: 12} {
+		see(s, new(open(0, 1)), "leads", 0, 9)
+		see(s, nil, "free", 10, last, ended(0, 10, 1))
+	}
+	snapshot := seen(open(13, 2))
+	state := &snapshot.Locks[0]
+	snapshot.Interval, state.Known, state.Verdict, state.MaxHandover = time.Second, true, "leads", 5*time.Second
+	state.Streak = lockwatch.Streak{Start: second(13), End: second(13)}
+	after.Record("eu", snapshot)
+	must(t, before.Close())
+	must(t, after.Close())
+	same(t, "gaps", describe(inFile(t, path)[1].Gaps), "handover 10-12")
+}

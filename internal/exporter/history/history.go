@@ -2,9 +2,9 @@
 // path, in a file.
 //
 // Each line of the file is a JSON object with the state of one term at one moment. The last line of a term is the valid
-// one. A term is appended at once when it starts or ends, and when a gap in it does. The last term of each lock is
-// appended every minute, because it or its gap grows. To remove outdated lines, the exporter replaces the file when it
-// starts, once a day, and when most lines are outdated.
+// one. A term is appended at once when it starts or ends, and when a gap in it does. A term that has only grown is
+// appended every minute, and by Close. To remove outdated lines, the exporter replaces the file when it starts, once a
+// day, and when most lines are outdated.
 //
 // Only one exporter at a time can write to a file. It locks another file next to it, whose name ends in .lock. You can
 // read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
@@ -58,11 +58,13 @@ type Store struct {
 
 	appendsOnly atomic.Bool // the file cannot be replaced
 
-	mu       sync.RWMutex // guards the fields below; never held during disk access
-	terms    index
-	unsaved  []*record            // changes that are not in the file yet
-	lastSeen map[string][]*record // terms of each target that polls still change, saved every minute
-	err      error                // why changes are not in the file
+	mu        sync.RWMutex // guards the fields below; never held during disk access
+	terms     index
+	unsaved   []*record                // changes that are not in the file yet
+	grown     map[recordID]bool        // terms with further changes, which are saved every minute
+	inherited map[recordID]bool        // terms that no watcher knows, because another exporter has saved or split them
+	intervals map[string]time.Duration // between the polls of each target
+	err       error                    // why changes are not in the file
 
 	disk        sync.Mutex    // guards the file and the fields below
 	loaded      chan struct{} // closed and set to nil when the file has been read
@@ -102,7 +104,8 @@ func Open(cfg Config) *Store {
 	loaded := make(chan struct{})
 	s := &Store{
 		cfg: cfg, changed: make(chan struct{}, 1), stop: stop, done: make(chan struct{}), loaded: loaded,
-		terms: make(index), lastSeen: make(map[string][]*record),
+		terms: make(index), grown: make(map[recordID]bool), inherited: make(map[recordID]bool),
+		intervals: make(map[string]time.Duration),
 	}
 	go s.run(ctx)
 	if cfg.Path != "" {
@@ -113,7 +116,7 @@ func Open(cfg Config) *Store {
 
 // Read returns a Store with the terms of a file, even if an exporter is writing to it. The Store needs no Close.
 func Read(path string) (*Store, error) {
-	s := &Store{terms: make(index)}
+	s := &Store{terms: make(index), inherited: make(map[recordID]bool)}
 	terms, err := readFile(path)
 	s.merge(terms)
 	return s, err

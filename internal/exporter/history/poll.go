@@ -12,26 +12,26 @@ func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p, unsaved := poll{s, target, snapshot.Interval}, len(s.unsaved)
+	s.intervals[target] = snapshot.Interval
 	// A program can build a snapshot without streaks. Its terms get no gaps.
-	hasStreaks := slices.ContainsFunc(snapshot.Locks, func(l lockwatch.LockState) bool { return isMeasured(&l) })
+	hasStreaks := slices.ContainsFunc(snapshot.Locks, func(l lockwatch.LockState) bool { return !l.Streak.End.IsZero() })
 	for _, term := range snapshot.Changes {
-		if !hasStreaks || !term.End.IsZero() { // a new term is also in Locks
+		switch {
+		case !hasStreaks:
 			s.queue(p.update(term))
+		case !term.End.IsZero(): // a new term is also in Locks
+			p.seeEnd(term)
 		}
 	}
-	s.lastSeen[target] = nil
 	for i := range snapshot.Locks {
-		var r *record
 		switch state := &snapshot.Locks[i]; {
-		case isMeasured(state) && state.Term != nil:
-			r = p.seeHolder(state)
-		case isMeasured(state):
-			r = p.seeFree(state)
+		case state.Streak.End.IsZero() && state.Term != nil:
+			p.update(*state.Term)
+		case state.Streak.End.IsZero() || !state.Known:
 		case state.Term != nil:
-			r = p.update(*state.Term)
-		}
-		if r != nil {
-			s.lastSeen[target] = append(s.lastSeen[target], r)
+			p.seeHolder(state)
+		default:
+			p.seeFree(state)
 		}
 	}
 	if len(snapshot.Changes) > 0 {
@@ -45,10 +45,17 @@ func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 	}
 }
 
-func isMeasured(state *lockwatch.LockState) bool { return state.Known && !state.Streak.End.IsZero() }
+// set stores a term that a poll has changed. It is saved within a minute, or at once if you queue it. The caller holds
+// mu.
+func (s *Store) set(e *Entry) *record {
+	r := s.put(newRecord(e))
+	s.grown[r.recordID] = true
+	return r
+}
 
 // queue adds a change to those that run saves. The caller holds mu.
 func (s *Store) queue(r *record) {
+	delete(s.grown, r.recordID)
 	if len(s.unsaved) < 2*s.limit()+maxOutdated { // write replaces a file that lacks more changes
 		s.unsaved = append(s.unsaved, r)
 	}
@@ -67,7 +74,11 @@ func (p poll) slack() time.Duration { return 3 * p.interval }
 // find returns the stored state of a term, and the term before it. Either can be nil.
 func (p poll) find(term *lockwatch.Term) (known, previous *record) {
 	id := ID{term.ID(), p.target}.recordID()
-	terms := p.store.terms.get(id.lock.Value())
+	return search(p.store.terms.get(id.lock.Value()), id)
+}
+
+// search is [poll.find] for the terms of one lock.
+func search(terms []*record, id recordID) (known, previous *record) {
 	i, found := slices.BinarySearchFunc(terms, &record{recordID: id}, byID)
 	if found {
 		known = terms[i]
@@ -88,12 +99,49 @@ func (p poll) update(term lockwatch.Term) *record {
 		e.advance(term.End, false, p.slack())
 	}
 	e.Target, e.Term = p.target, term
-	return p.store.put(newRecord(&e))
+	return p.store.set(&e)
+}
+
+// seeEnd stores the end of a term, unless another exporter has seen it first.
+func (p poll) seeEnd(term lockwatch.Term) {
+	if known := p.match(&term); known != nil {
+		e := known.entry()
+		if !known.isOpen() {
+			return
+		}
+		e.setTerm(term)
+		term = e.Term
+	}
+	p.store.queue(p.update(term))
+}
+
+// current returns the term of a lock with the start that it has in the history. That differs if another exporter has
+// stored the term, or has seen it end. It returns false if the poll is older than that end.
+func (p poll) current(state *lockwatch.LockState) (lockwatch.Term, bool) {
+	term, now := *state.Term, state.Streak.End
+	asked := term
+	asked.LastSeen = later(term.LastSeen, now)
+	switch known := p.match(&asked); {
+	case known == nil:
+	case known.isOpen():
+		e := known.entry()
+		e.setTerm(term)
+		return e.Term, true
+	case term.Start.Before(now): // the same session has taken the lock again
+		term.StartedAfter, term.Start, term.LastSeen = known.end.time(), now, now
+		p.store.inherited[ID{term.ID(), p.target}.recordID()] = true
+		return term, now.After(term.StartedAfter)
+	}
+	return term, true
 }
 
 // seeHolder stores the current term of a lock.
-func (p poll) seeHolder(state *lockwatch.LockState) *record {
-	known, previous := p.find(state.Term)
+func (p poll) seeHolder(state *lockwatch.LockState) {
+	term, isCurrent := p.current(state)
+	if !isCurrent {
+		return
+	}
+	known, previous := p.find(&term)
 	e, cause, isChange := Entry{Target: p.target, Gaps: []Gap{}}, CauseOf(state), true
 	switch {
 	case known != nil:
@@ -103,12 +151,16 @@ func (p poll) seeHolder(state *lockwatch.LockState) *record {
 		isChange = e.advance(state.Streak.Start, cause == "", p.slack()) && state.Streak.Start.Equal(state.Streak.End)
 	case previous == nil:
 		e.Gaps = gapBefore(state)
+	default:
+		p.endMissed(previous, term.Start)
+		_, previous = p.find(&term)
 	}
-	if e.Term = *state.Term; cause != "" {
+	if e.Term = term; cause != "" {
 		e.add(Gap{state.Streak.Start, state.Streak.End, cause})
 	}
 	if !isChange {
-		return p.store.put(newRecord(&e))
+		p.store.set(&e)
+		return
 	}
 	// The watcher measures a handover up to the last poll without a leader.
 	handoverFrom := state.Streak.Start.Add(-state.MaxHandover - p.interval)
@@ -119,32 +171,32 @@ func (p poll) seeHolder(state *lockwatch.LockState) *record {
 		if isHandover = isHandover && !before.End.Before(handoverFrom); isHandover {
 			before.markHandover(before.End)
 		}
-		if r := newRecord(&before); (isLonger || isHandover) && *r != *previous {
-			p.store.queue(p.store.put(r))
+		if (isLonger || isHandover) && *newRecord(&before) != *previous {
+			previous = p.store.set(&before)
+		}
+		if p.store.grown[previous.recordID] {
+			p.store.queue(previous)
 		}
 	}
 	if isHandover {
 		e.markHandover(e.Start)
 	}
-	r := p.store.put(newRecord(&e))
-	p.store.queue(r)
-	return r
+	p.store.queue(p.store.set(&e))
 }
 
-// seeFree adds the time in which a lock is free to its last term. It returns nil if there is none.
-func (p poll) seeFree(state *lockwatch.LockState) *record {
+// seeFree adds the time in which a lock is free to its last term, if it has one.
+func (p poll) seeFree(state *lockwatch.LockState) {
 	terms := p.store.terms.get(lockID{p.target, state.Datname, state.Lock})
 	if len(terms) == 0 {
-		return nil
+		return
 	}
+	p.endMissed(terms[len(terms)-1], state.Streak.End)
 	e := p.measured(terms[len(terms)-1], state)
 	isChange := e.advance(state.Streak.Start, false, p.slack())
 	e.add(Gap{later(state.Streak.Start, e.End), state.Streak.End, CauseOf(state)})
-	r := p.store.put(newRecord(&e))
-	if isChange {
+	if r := p.store.set(&e); isChange {
 		p.store.queue(r)
 	}
-	return r
 }
 
 // measured returns the entry of a record, ready for more gaps. A term of an earlier release first gets the gaps with

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,24 +51,26 @@ func (s *Store) run(ctx context.Context) {
 		case <-retry:
 		case now := <-minute.C:
 			if !s.appendsOnly.Load() || now.Minute() == 0 { // a file that cannot shrink should grow slowly
-				s.queueLastSeen()
+				s.queueGrown()
 			}
 		case <-ctx.Done():
-			s.queueLastSeen()
+			s.queueGrown()
 			_ = s.save() // an error is in the log
 			return
 		}
 	}
 }
 
-// queueLastSeen adds the open terms to the changes, because the file should have the time when they were last seen.
-func (s *Store) queueLastSeen() {
+// queueGrown adds the terms to the changes that polls have only made longer.
+func (s *Store) queueGrown() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, terms := range s.lastSeen {
-		s.unsaved = append(s.unsaved, terms...)
+	for id := range s.grown {
+		if r, _ := search(s.terms.get(id.lock.Value()), id); r != nil {
+			s.unsaved = append(s.unsaved, r)
+		}
 	}
-	clear(s.lastSeen)
+	clear(s.grown)
 }
 
 // save writes the changes to the file, and reports the result.
@@ -187,31 +188,4 @@ func (s *Store) load() error {
 		return errInUse
 	}
 	return fmt.Errorf("%w: use another file, or move this one away", readErr)
-}
-
-// merge adds those terms of a file that the history does not contain yet.
-func (s *Store) merge(terms content) {
-	entries := terms.sorted()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, r := range slices.DeleteFunc(entries, s.contains) {
-		s.put(r)
-	}
-}
-
-// contains reports whether the history has the term in this state or a later one. Another exporter may have recorded
-// the same term with slightly different times. The caller holds mu.
-func (s *Store) contains(r *record) bool {
-	terms := s.terms.get(r.lock.Value())
-	i, found := slices.BinarySearchFunc(terms, r, byID)
-	if found {
-		return terms[i].outdates(r)
-	}
-	return slices.ContainsFunc(terms[max(0, i-1):min(i+1, len(terms))], func(known *record) bool {
-		if known.startedAfter == (instant{}) && r.start.before(known.start) {
-			return false // this exporter found the holder at its first poll, so only r knows the time before
-		}
-		begin := cmp.Or(known.startedAfter, known.start)
-		return known.pid == r.pid && r.start.before(known.until()) && begin.before(r.lastSeen)
-	})
 }

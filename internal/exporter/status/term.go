@@ -50,8 +50,10 @@ func NewTermsResponse(page history.Page, targets []Target) TermsResponse {
 	return response
 }
 
-// TermSet has the current terms of all watched locks.
-type TermSet map[history.ID]bool
+// TermSet has the current term of each watched lock.
+type TermSet map[termKey]*lockwatch.Term
+
+type termKey struct{ target, datname, lock string }
 
 // CurrentTerms returns the terms that are ongoing on the targets.
 func CurrentTerms(targets []Target) TermSet {
@@ -60,7 +62,7 @@ func CurrentTerms(targets []Target) TermSet {
 		for _, state := range target.Snapshot().Locks {
 			watched := slices.ContainsFunc(target.Locks, func(lock lockwatch.Lock) bool { return lock.Name == state.Lock })
 			if watched && state.Term != nil && !state.HolderGone {
-				terms[history.Entry{Target: target.Name, Term: *state.Term}.ID()] = true
+				terms[termKey{target.Name, state.Term.Datname, state.Term.Lock}] = state.Term
 			}
 		}
 	}
@@ -77,6 +79,7 @@ func (p TermSet) Convert(page history.Page) []Term {
 }
 
 func (p TermSet) newTerm(e history.Entry) Term {
+	current := p[termKey{e.Target, e.Datname, e.Lock}]
 	term := Term{
 		Target: e.Target, Datname: e.Datname, Lock: e.Lock,
 		PID: e.Holder.PID, Visible: e.Holder.Visible, ApplicationName: ifKnown(e.Holder, e.Holder.ApplicationName),
@@ -84,7 +87,7 @@ func (p TermSet) newTerm(e history.Entry) Term {
 		BackendStart: optionalTime(e.Holder.BackendStart), Foreign: e.Holder.Foreign,
 		StartedAfter: optionalTime(e.StartedAfter), Start: e.Start.UTC(), LastSeen: e.LastSeen.UTC(),
 		End:     optionalTime(e.End),
-		Ongoing: p[e.ID()] && e.End.IsZero(),
+		Ongoing: current != nil && e.End.IsZero() && (e.Term.ID() == current.ID() || e.Is(current)),
 	}
 	if e.Gaps != nil {
 		term.Gaps = new(e.Gaps)

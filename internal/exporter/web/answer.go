@@ -61,7 +61,11 @@ func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline) answer {
 		return a
 	}
 	start := *lock.Holder.TermStart
-	isExact := len(terms) > 0 && terms[0].Ongoing && start.Sub(deref(terms[0].StartedAfter)) <= status.Inexact
+	isExact := false
+	if len(terms) > 0 && terms[0].Ongoing {
+		start = terms[0].Start // an earlier exporter may have seen it first
+		isExact = start.Sub(deref(terms[0].StartedAfter)) <= status.Inexact
+	}
 	for _, p := range past.Periods {
 		if p.Kind == status.Gap && p.To.After(start) { // the holder was silent, or waited
 			start, isExact = p.To, true
