@@ -44,8 +44,8 @@ type Config struct {
 	Logger    *slog.Logger
 }
 
-// Query selects terms by Target, Datname, Lock, From and To. Its Limit is 100 by default, and at most 1,000. Its Cursor
-// is Next of the previous page.
+// Query selects terms by Target, Datname, Lock, From and To. With Gaps, the time up to the next term counts too. Its
+// Limit is 100 by default, and at most 1,000. Its Cursor is Next of the previous page.
 type Query current.Query
 
 // Page is a part of the selected terms.

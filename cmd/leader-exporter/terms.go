@@ -37,6 +37,7 @@ func (o *termsOptions) declare(flags *pflag.FlagSet) {
 	flags.Func("from", "Start of the period to print. Use an RFC 3339 `time`, or 24h for 24 hours ago.",
 		parseTime(&o.query.From))
 	flags.Func("to", "End of the period to print, as a `time` like that of --from.", parseTime(&o.query.To))
+	flags.BoolVar(&o.query.Gaps, "gaps", false, "Also print when nobody led, and whether each holder led.")
 	flags.IntVar(&o.query.Limit, "limit", 100, "Maximum number of terms to print. 0 prints all.")
 }
 

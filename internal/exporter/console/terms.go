@@ -12,15 +12,22 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
+// termLayout is the format of times in the table of terms.
+const termLayout = "2006-01-02T15:04:05.000Z"
+
 // ReadTerms returns one page of terms.
 type ReadTerms func(history.Query) (status.TermsResponse, error)
 
 // PrintTerms prints the terms that match the query: as lines of JSON if format is json, otherwise as a table. It reads
-// one page after the other. Without a Limit, it prints all terms.
+// one page after the other. Without a Limit, it prints all terms. With Gaps, it also says when nobody led.
 func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) error {
 	encoder := json.NewEncoder(Writer{w})
 	table := &longTable{}
-	if format != "json" {
+	switch {
+	case format == "json":
+	case q.Gaps:
+		table.add("START\tEND\tLASTED\tSTATE\tTARGET\tDATNAME\tLOCK\tPID\tAPPLICATION\tUSER\tCLIENT\n")
+	default:
 		table.add("START\tEND\tLASTED\tTARGET\tDATNAME\tLOCK\tPID\tAPPLICATION\tUSER\tCLIENT\n")
 	}
 	left := cmp.Or(q.Limit, math.MaxInt)
@@ -31,10 +38,18 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 			return err
 		}
 		for _, term := range page.Terms {
-			term.Foreign = false // so that the file of a release prints the same lines as with that release
-			if format != "json" {
+			switch {
+			case format != "json" && q.Gaps:
+				printWithGaps(table, judge(term), q)
+			case format != "json":
 				printTerm(table, term)
-			} else if err := encoder.Encode(term); err != nil {
+			case q.Gaps:
+				err = encoder.Encode(judge(term))
+			default:
+				term.Foreign = false // so that the file of a release prints the same lines as with that release
+				err = encoder.Encode(term)
+			}
+			if err != nil {
 				return fmt.Errorf("write output: %w", err)
 			}
 		}
@@ -49,15 +64,14 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 
 // printTerm adds a row to the table.
 func printTerm(table *longTable, t status.Term) {
-	const layout = "2006-01-02T15:04:05.000Z"
 	end, lasted := "unknown", t.LastSeen.Sub(t.Start)
 	switch {
 	case t.Ongoing:
 		end = "ongoing"
 	case t.End != nil:
-		end, lasted = t.End.UTC().Format(layout), t.End.Sub(t.Start)
+		end, lasted = t.End.UTC().Format(termLayout), t.End.Sub(t.Start)
 	}
 	table.add("%s\t%s\t%v\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n",
-		t.Start.UTC().Format(layout), end, lasted.Round(time.Millisecond), t.Target, t.Datname, t.Lock, pid(t.PID),
+		t.Start.UTC().Format(termLayout), end, lasted.Round(time.Millisecond), t.Target, t.Datname, t.Lock, pid(t.PID),
 		orDash(t.ApplicationName), orDash(t.Usename), orDash(t.ClientAddr))
 }

@@ -169,3 +169,24 @@ func TestHandoverDuringARolloutIsNoGap(t *testing.T) {
 	must(t, after.Close())
 	same(t, "gaps", describe(inFile(t, path)[1].Gaps), "handover 10-12")
 }
+
+func TestQueryWithGapsSelectsTheTermsWhoseGapIsInThePeriod(t *testing.T) {
+	s, _ := openStore(t, "")
+	gap := func(from, to int) []history.Gap {
+		return []history.Gap{{Start: second(from), End: second(to), Cause: "free"}}
+	}
+	must(t, history.Synchronous{Store: s}.Put([]*history.Entry{
+		{Target: "eu", Term: ended(10, 20, 1), Gaps: slices.Concat(gap(5, 9), gap(20, 29))},
+		{Target: "eu", Term: ended(30, 40, 2), Gaps: gap(40, 50)},
+		{Target: "eu", Term: of("other", ended(12, 13, 3)), Gaps: gap(13, 45)},
+	}))
+	for period, want := range map[[2]int][]uint32{
+		{0, 5}: nil, {0, 6}: {1}, {25, 25}: {3, 1}, {25, 60}: {2, 3, 1}, {29, 60}: {2, 3}, {45, 60}: {2}, {50, 60}: nil,
+	} {
+		var got []uint32
+		for _, e := range all(t, s, history.Query{From: second(period[0]), To: second(period[1]), Gaps: true, Limit: 1}) {
+			got = append(got, e.Holder.PID)
+		}
+		same(t, fmt.Sprint("terms of ", period), got, want)
+	}
+}

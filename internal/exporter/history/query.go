@@ -25,6 +25,8 @@ type Query struct {
 	// From and To select terms that overlap this period. An open term lasts until now. If From and To are equal, they
 	// select the terms at that moment. Zero means no limit.
 	From, To time.Time
+	// Gaps also selects the terms of which only a gap overlaps the period.
+	Gaps bool
 	// Limit is the maximum number of terms on a page. Zero means 100.
 	Limit int
 	// Cursor is Page.Next of the previous page. Empty means the first page.
@@ -50,28 +52,46 @@ func (s *Store) Terms(q Query) (Page, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	var rest newestFirst
+	byGap := make(map[*record]bool) // the terms that are selected even if they end before From
 	for lock, terms := range s.terms.of(q.Target) {
 		if !q.matches(lock) {
 			continue
 		}
+		if q.Gaps && !q.From.IsZero() {
+			n := sort.Search(len(terms), func(i int) bool { return terms[i].start.time().After(q.From) })
+			if n > 0 && new(terms[n-1].entry()).Until().After(q.From) {
+				byGap[terms[n-1]] = true
+			}
+		}
 		end := sort.Search(len(terms), func(i int) bool {
-			id := terms[i].id()
-			return ok && id.compare(last) >= 0 || !q.To.IsZero() && !id.Start.Before(q.To)
+			return ok && terms[i].id().compare(last) >= 0 || !q.To.IsZero() && !q.begin(terms, i).Before(q.To)
 		})
 		if end > 0 {
 			rest = append(rest, terms[:end])
 		}
 	}
-	return rest.page(cmp.Or(q.Limit, defaultLimit), q.From), nil
+	after, now := newInstant(q.From), newInstant(time.Now())
+	return rest.page(cmp.Or(q.Limit, defaultLimit), func(r *record) bool {
+		return q.From.IsZero() || after.before(cmp.Or(r.end, now)) || byGap[r]
+	}), nil
+}
+
+// begin returns from when on one of the terms of a lock counts. Only the first one can have a gap before its start.
+func (q Query) begin(terms []*record, i int) time.Time {
+	start := terms[i].start.time()
+	if q.Gaps && i == 0 {
+		if gaps := terms[0].entry().Gaps; len(gaps) > 0 && gaps[0].Start.Before(start) {
+			return gaps[0].Start
+		}
+	}
+	return start
 }
 
 // newestFirst merges the sorted terms of several locks. It is a heap, whose first list ends with the newest term.
 type newestFirst [][]*record
 
-// page removes and returns the newest terms that last beyond from, unless that is zero.
-func (h *newestFirst) page(limit int, from time.Time) (page Page) {
-	after, now := newInstant(from), newInstant(time.Now())
-	isSelected := func(r *record) bool { return from.IsZero() || after.before(cmp.Or(r.end, now)) }
+// page removes and returns the newest terms that are selected.
+func (h *newestFirst) page(limit int, isSelected func(*record) bool) (page Page) {
 	for heap.Init(h); h.Len() > 0; {
 		terms := (*h)[0]
 		n := len(terms) - 1

@@ -2,9 +2,11 @@ package status
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -30,6 +32,47 @@ type Term struct {
 	End          *time.Time `json:"end,omitempty"`           // first successful poll after it; nil if no poll saw it end
 	// the current term of a watched lock, as far as the exporter knows
 	Ongoing bool `json:"ongoing"`
+}
+
+// Length returns for how long the holder had the lock. If polls have missed its start or its end, that is a minimum.
+func (t Term) Length() (length time.Duration, isExact bool) {
+	end, isEndKnown := t.LastSeen, t.Ongoing
+	if t.End != nil && t.End.Sub(t.LastSeen) < Inexact {
+		end, isEndKnown = *t.End, true
+	}
+	return end.Sub(t.Start), isEndKnown && t.Start.Sub(deref(t.StartedAfter)) <= Inexact
+}
+
+// Judge returns the gaps of a term, and whether its holder led at any time: Led, Gap if it did not, or Unseen. A term
+// of an earlier release gets the gap with which a timeline draws it.
+func (t Term) Judge() (Kind, []history.Gap) {
+	e := history.Entry{Gaps: deref(t.Gaps), Term: lockwatch.Term{
+		Start: t.Start, LastSeen: t.LastSeen, End: deref(t.End),
+		Holder: lockwatch.Holder{PID: t.PID, ApplicationName: deref(t.ApplicationName), Foreign: t.Foreign},
+	}}
+	if t.Gaps == nil {
+		if name, _, _ := strings.Cut(t.Lock, "/"); name == "background-leader" { // the API has no keys
+			e.Key = lockkey.BackgroundLeader()
+		}
+		if cause := history.Presume(&e.Term, &lockwatch.LockState{}); cause != "" {
+			length, _ := t.Length()
+			e.Gaps = []history.Gap{{Start: t.Start, End: t.Start.Add(length), Cause: cause}}
+		}
+	}
+	past := Timeline{Now: e.Until().Add(1)}
+	past.paintTerm(&e, &lockwatch.LockState{}, 0)
+	isDoubt := func(g history.Gap) bool {
+		return !g.Start.Before(t.Start) && (t.End == nil || g.Start.Before(*t.End)) &&
+			newPeriod(g.Start, g.End, g.Cause, "").Kind == Gap
+	}
+	switch {
+	case slices.ContainsFunc(past.Periods, func(p Period) bool { return p.Kind == Led }):
+		return Led, e.Gaps
+	case slices.ContainsFunc(e.Gaps, isDoubt):
+		return Gap, e.Gaps
+	default:
+		return Unseen, e.Gaps
+	}
 }
 
 // MaxTerms is the maximum number of terms in a response.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
@@ -50,6 +51,9 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 			values.Set(name, at.UTC().Format(time.RFC3339Nano))
 		}
 	}
+	if q.Gaps {
+		values.Set("gaps", "true")
+	}
 	address.RawQuery = values.Encode()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
 	if err != nil {
@@ -74,7 +78,10 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 			hint = "set --http.config.file to a file with the right basic_auth"
 		}
 		var problem Problem
-		_ = decoder.Decode(&problem) // another server may not return JSON
+		_ = decoder.Decode(&problem)                                       // another server may not return JSON
+		if q.Gaps && strings.HasPrefix(problem.Error, "parameter gaps:") { // every earlier release refuses it
+			problem.Error = "this exporter is too old for --gaps: upgrade it, or read its file with --history.path"
+		}
 		return TermsResponse{}, fmt.Errorf("%s: %s", response.Status, cmp.Or(problem.Error, hint))
 	}
 	var page struct {

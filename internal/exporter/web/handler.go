@@ -89,7 +89,7 @@ func (h *handler) terms(w http.ResponseWriter, r *http.Request) {
 
 // termsQuery parses the parameters of /api/v1/terms.
 func termsQuery(raw string) (history.Query, error) {
-	values, err := parseQuery(raw, "target", "datname", "lock", "from", "to", "limit", "cursor")
+	values, err := parseQuery(raw, "target", "datname", "lock", "from", "to", "gaps", "limit", "cursor")
 	if err != nil {
 		return history.Query{}, err
 	}
@@ -104,6 +104,10 @@ func termsQuery(raw string) (history.Query, error) {
 					name, text))
 			}
 		}
+	}
+	text := values.Get("gaps")
+	if q.Gaps = text == "true"; !q.Gaps && text != "false" && text != "" {
+		problems = append(problems, fmt.Errorf("parameter gaps: %.40q is neither true nor false", text))
 	}
 	if text := values.Get("limit"); text != "" {
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > status.MaxTerms {

@@ -56,6 +56,7 @@ func TestErrorResponsesAreShort(t *testing.T) {
 		"/api/v1/locks?" + long:             "unknown, want one of target",
 		"/api/v1/locks?target=a%" + long:    "invalid URL escape",
 		"/api/v1/terms?from=" + long:        "not an RFC 3339 time",
+		"/api/v1/terms?gaps=" + long:        "neither true nor false",
 		"/api/v1/terms?limit=" + long:       "not an integer",
 		"/?range=" + long:                   "not a duration",
 		"/api/" + strings.Repeat("<", 4000): "unknown, see /api/v1/openapi.yaml",

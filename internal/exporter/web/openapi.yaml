@@ -44,6 +44,10 @@ paths:
           in: query
           description: Only terms that started before this time.
           schema: {type: string, format: date-time}
+        - name: gaps
+          in: query
+          description: If true, from and to also select the terms of which only a gap lies between them.
+          schema: {type: boolean, default: false}
         - name: limit
           in: query
           description: The maximum number of terms on a page.

@@ -167,11 +167,8 @@ func (l *lockRow) addPast(newest history.Page, present status.TermSet, now time.
 
 // termDuration describes for how long the holder had the lock.
 func termDuration(t Term) string {
-	end, isEndKnown := t.LastSeen, t.Ongoing
-	if t.End != nil && t.End.Sub(t.LastSeen) < status.Inexact {
-		end, isEndKnown = *t.End, true
-	}
-	return atLeast(isEndKnown && t.Start.Sub(deref(t.StartedAfter)) <= status.Inexact) + age(end, t.Start)
+	length, isExact := t.Length()
+	return atLeast(isExact) + status.Duration(length.Seconds())
 }
 
 // termEnd describes when a term ended.
