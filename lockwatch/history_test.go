@@ -22,7 +22,14 @@ var restartSeeds = flag.Uint64("restart.seeds", 200, "number of seeds for TestPa
 
 // The test is here because it needs the real tracker. The name of a subtest is its seed.
 func TestPastSurvivesARestart(t *testing.T) {
+	seeds := []uint64{
+		4633, // a session takes the lock again, and only the old exporter sees the break
+		6675, // only the new exporter calls the holder silent
+	}
 	for seed := range *restartSeeds {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {

@@ -28,18 +28,21 @@ func (s *Store) merge(terms content) {
 			return terms[r.recordID] != nil && *terms[r.recordID] == *r
 		})
 		s.terms.set(lock, list)
-		poll{s, lock.target, s.intervals[lock.target]}.addOwn(own, last.start)
+		poll{s, lock.target, s.intervals[lock.target]}.addOwn(own, last)
 	}
 }
 
-// addOwn adds what this exporter saw of a lock to the terms of the file, of which the last began at newest.
-func (p poll) addOwn(own []*record, newest instant) {
+// addOwn adds what this exporter saw of a lock to the terms of the file, which end with newest.
+func (p poll) addOwn(own []*record, newest *record) {
 	for _, r := range own {
 		seen := r.entry()
-		if known := p.match(&seen.Term); known == nil {
+		switch known := p.match(&seen.Term); {
+		case known == nil:
 			p.store.put(r)
-		} else if known.isOpen() {
+		case known.isOpen():
 			p.continueTerm(known, &seen)
+		default:
+			p.splitTerm(&seen, new(newest.entry()).Until())
 		}
 	}
 	for _, r := range own {
@@ -53,7 +56,7 @@ func (p poll) addOwn(own []*record, newest instant) {
 		}
 		// Between two terms, the file of an earlier release can lack the gap.
 		last := terms[next-1]
-		if !last.start.before(newest) || terms[next].start.time().Sub(new(last.entry()).Until()) > p.slack() {
+		if !last.start.before(newest.start) || terms[next].start.time().Sub(new(last.entry()).Until()) > p.slack() {
 			p.continueGaps(last, &seen)
 		}
 	}
@@ -78,6 +81,26 @@ func (p poll) continueTerm(known *record, seen *Entry) {
 		e.End = later(e.End, from)
 	}
 	p.store.put(newRecord(&e))
+}
+
+// splitTerm adds as a new term what polls saw of a holder after the end of the file, in which its term has ended. The
+// session has taken the lock again, and this exporter has missed the break.
+func (p poll) splitTerm(seen *Entry, fileEnd time.Time) {
+	start := fileEnd
+	for _, gap := range seen.Gaps {
+		if gap.Cause == Unknown && !gap.Start.After(start) {
+			start = later(start, gap.End)
+		}
+	}
+	if seen.LastSeen.After(fileEnd) && !seen.LastSeen.Before(start) {
+		e := Entry{Target: p.target, Term: seen.Term, Gaps: []Gap{}}
+		e.StartedAfter, e.Start, e.LastSeen, e.End = fileEnd, start, start, time.Time{}
+		_, previous := p.find(&e.Term)
+		p.endMissed(previous, start)
+		r := p.store.put(newRecord(&e))
+		p.store.inherited[r.recordID] = true
+		p.continueTerm(r, seen)
+	}
 }
 
 // continueGaps adds those gaps after the end of seen that the last term before them lacks.

@@ -155,8 +155,12 @@ func (p poll) seeHolder(state *lockwatch.LockState) {
 		p.endMissed(previous, term.Start)
 		_, previous = p.find(&term)
 	}
+	from := state.Streak.Start
+	if until := e.Until(); until.After(from) && !until.After(state.Streak.End) {
+		from = until // another exporter may have judged the time before differently
+	}
 	if e.Term = term; cause != "" {
-		e.add(Gap{state.Streak.Start, state.Streak.End, cause})
+		e.add(Gap{from, state.Streak.End, cause})
 	}
 	if !isChange {
 		p.store.set(&e)
