@@ -70,7 +70,7 @@ func (b *bench) addCPU(cpu map[watcher]samples) error {
 	}
 	return cmp.Or(
 		add(time.Second, sqlExporter, 0.2), add(time.Second, postgresExporter, 0),
-		add(time.Second, baseline, 0), add(time.Second, released, 1.1),
+		add(time.Second, baseline, 0), add(time.Second, released, 1.05),
 		add(prometheusInterval, sqlExporter, 0), add(prometheusInterval, postgresExporter, 0),
 	)
 }
