@@ -13,10 +13,11 @@ import (
 //
 //   - The session of a leader also holds the lock of its term. If that lock is free, the session has given up both.
 //     Only a connection to the same database can ask this.
-//   - Any other session holds its lock no longer than it lives.
+//   - Any other session holds its lock no longer than it lives, and can give it up earlier only in a statement. So
+//     pg_locks is read again after each statement, except the checks of a holder with a term.
 //
 // The answer also has the time of the holder's last statement. Only a reading shows everything else: who is next, who
-// waits, and whether a session without a term gave up its lock and lives on.
+// waits, and whether a session whose statements are hidden gave up its lock and lives on.
 
 // question asks whether the holder of a lock is gone.
 type question struct {
@@ -24,9 +25,13 @@ type question struct {
 	sql   string // see [holderSQL]; empty if there is no holder to ask for
 	isNew bool   // the holder may take the lock of its term next, which only pg_locks shows
 
+	isExact   bool // the answer itself shows an unlock, because sql tries the lock of the holder's term
+	wasActive bool // see [observation]
+
 	// The last answer. Its times come from the server's clock.
 	isGone        bool // once true, it stays, because only pg_locks shows who is next
 	hasChanged    bool // the role has begun or ceased to see the holder's statements, and only a reading shows why
+	mayBeUnlocked bool // the holder has run a statement that can have released the lock; once true, it stays
 	serverNow     time.Time
 	lastStatement time.Time // zero if the role cannot see it
 }
@@ -46,7 +51,8 @@ func (t *lockTracker) questions() (questions []question) {
 			questions = append(questions, question{id: id})
 		case !lock.needsReading():
 			questions = append(questions, question{
-				id: id, sql: holderSQL(lock), isNew: lock.isNew(), lastStatement: o.lastStatement,
+				id: id, sql: holderSQL(lock), isNew: lock.isNew(), isExact: o.canAsk, wasActive: o.wasActive,
+				lastStatement: o.lastStatement,
 			})
 		}
 	}
@@ -68,8 +74,16 @@ func (t *lockTracker) isSearching(questions []question) bool {
 	})
 }
 
+// checkSQL is checkMark if the session's last statement is the check of package leader, which has a second form behind
+// a pooler. Other programs also send SELECT 1 after an unlock, so this proves something only for a holder with a term.
+const (
+	checkMark = " check"
+	checkSQL  = `CASE WHEN pg_catalog.texteq(query, 'SELECT 1')` +
+		` OR pg_catalog.textlike(query, '%SELECT current_setting(''plexsphere.leader'', true)') THEN '` + checkMark + `' END`
+)
+
 // holderSQL returns an expression for [safesql.Prepared]. It is NULL if the holder is gone. Otherwise it is the time of
-// the holder's last statement in seconds since 1970, or 0 if the role cannot see that.
+// the holder's last statement in seconds since 1970, or 0 if the role cannot see that. checkMark can follow.
 func holderSQL(lock *trackedLock) string {
 	o, where := lock.previous, "true"
 	if o.canAsk {
@@ -81,8 +95,11 @@ func holderSQL(lock *trackedLock) string {
 	} else if o.canAsk {
 		return "(SELECT 0 WHERE " + where + ")"
 	}
-	return fmt.Sprintf("(SELECT COALESCE(pg_catalog.extract('epoch', state_change), 0)"+
-		" FROM pg_catalog.pg_stat_get_activity('%d') WHERE %s)", o.holder.PID, where)
+	answer := "COALESCE(pg_catalog.extract('epoch', state_change), 0)"
+	if o.activity.HasTerm && !o.canAsk {
+		answer = "pg_catalog.concat(" + answer + ", " + checkSQL + ")"
+	}
+	return fmt.Sprintf("(SELECT %s FROM pg_catalog.pg_stat_get_activity('%d') WHERE %s)", answer, o.holder.PID, where)
 }
 
 // setQuestions sets the questions after a reading, which the backend with this process id has answered.
@@ -112,7 +129,7 @@ func (c *connection) ask(ctx context.Context) error {
 		{"pg_catalog.pg_backend_pid()", &backendPID, false},
 		{"pg_catalog.extract('epoch', pg_catalog.clock_timestamp())", &serverNow, false},
 	}
-	answers := make([]*time.Duration, len(c.questions))
+	answers := make([]answer, len(c.questions))
 	for i, question := range c.questions {
 		if question.sql != "" {
 			columns = append(columns, column{question.sql, &answers[i], true})
@@ -133,11 +150,19 @@ func (c *connection) ask(ctx context.Context) error {
 	}
 	for i, answer := range answers {
 		q := &c.questions[i]
-		q.isGone = q.isGone || q.sql != "" && answer == nil
-		q.hasChanged = q.hasChanged || q.lastStatement.IsZero() != fromEpoch(answer).IsZero()
-		q.serverNow, q.lastStatement = fromEpoch(serverNow), fromEpoch(answer)
+		last := fromEpoch(answer.lastStatement)
+		q.isGone = q.isGone || q.sql != "" && answer.lastStatement == nil
+		q.hasChanged = q.hasChanged || q.lastStatement.IsZero() != last.IsZero()
+		q.mayBeUnlocked = q.mayBeUnlocked || !q.isExact && !answer.isCheck && (q.wasActive || !last.Equal(q.lastStatement))
+		q.serverNow, q.lastStatement = fromEpoch(serverNow), last
 	}
 	return nil
+}
+
+// answer is the value of [holderSQL].
+type answer struct {
+	lastStatement *time.Duration // since 1970; nil if the holder is gone
+	isCheck       bool
 }
 
 // fromEpoch converts a time since 1970. It returns the zero time for nil and 0.

@@ -211,7 +211,7 @@ func TestNextPollSeesTheLockOfTheTerm(t *testing.T) {
 	w.wantPoll("third poll", true, false)
 }
 
-// Without a term's lock, the session is all that the watcher can ask for.
+// Without a term's lock, the watcher can ask only for the session and its last statement.
 func TestPollSeesThatAHoldersSessionEnded(t *testing.T) {
 	db := pgtest.Database(t)
 	for name, dsn := range map[string]string{"same database": db.DSN, "other database": db.Server.DSN("postgres")} {
@@ -222,10 +222,8 @@ func TestPollSeesThatAHoldersSessionEnded(t *testing.T) {
 			w.wantPoll("second poll", true, name == "same database") // it may see the lock of a term
 			w.wantPoll("third poll", true, false)
 			unlockAll(t, conn)
-			w.wantPoll("after the release", true, false)
-			w.budget.readAt = w.budget.readAt.Add(-time.Minute)
-			w.budget.paidAt = w.budget.readAt
-			w.wantPoll("at the next reading", false, true)
+			w.refill()
+			w.wantPoll("after the release", false, true)
 			conn = lead(t, db, false)
 			w.wantPoll("next holder", true, true)
 			if err := conn.Close(context.Background()); err != nil {

@@ -20,6 +20,8 @@
 //	  │ yes
 //	is one gone, or another lock without one? ── yes ──> READ if the budget allows it, else ASK
 //	  │ no
+//	can a holder's statement have released its lock? ── yes ──> READ if the budget allows two readings, else ASK
+//	  │ no
 //	is the last reading 15 seconds old? ── yes ──> READ if the budget allows two readings, else ASK
 //	  │ no
 //	ASK, and decide again with the answers
@@ -50,5 +52,6 @@
 // # Limits
 //
 // A Watcher sees only the locks that exist at the moment of a poll. It misses a term that starts and ends between two
-// polls. It notices up to one interval late that a holder is gone, and other changes when it next reads pg_locks.
+// polls. It notices up to one interval late that a holder is gone. That includes an unlock on a session that lives on,
+// if the role can see its statements and the budget allows a reading. Other changes show when it next reads pg_locks.
 package lockwatch

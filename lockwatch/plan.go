@@ -14,6 +14,7 @@ type situation struct {
 	backoff     time.Duration // how long to leave a server alone that refuses the watcher
 	canAsk      bool          // the connection has questions about known holders
 	isSearching bool          // only pg_locks can tell who leads one of the locks
+	isInDoubt   bool          // a holder lives, but has run a statement that can have released its lock
 	hasRead     bool          // the last poll read pg_locks
 }
 
@@ -33,7 +34,7 @@ func plan(s situation, now time.Time) step {
 		next.reads = saved >= 1
 	default: // keep the time for one reading, to look for the next holder as soon as this one is gone
 		due := min(rereadPolls*next.wait, rereadAfter) - next.wait*9/10 // the next poll would be too late
-		next.reads = saved >= maxSaved && now.Sub(s.budget.readAt) > due
+		next.reads = saved >= maxSaved && (s.isInDoubt || now.Sub(s.budget.readAt) > due)
 	}
 	if s.hasRead { // a poll that has lost its connection reads on credit
 		next.wait = max(next.wait, s.budget.until(0, now))

@@ -24,6 +24,8 @@ func TestPlan(t *testing.T) {
 		"led":              {situation{budget: with(2, 14*s), canAsk: true}, step{ask, s}},
 		"led, old reading": {situation{budget: with(2, 15*s), canAsk: true}, step{read, s}},
 		"led, last token":  {situation{budget: with(1, 15*s), canAsk: true}, step{ask, s}},
+		"doubt":            {situation{budget: with(2, s), canAsk: true, isInDoubt: true}, step{read, s}},
+		"doubt, one token": {situation{budget: with(1, s), canAsk: true, isInDoubt: true}, step{ask, s}},
 		"gone":             {situation{budget: with(1, s), canAsk: true, isSearching: true}, step{read, s}},
 		"gone, no token":   {situation{budget: with(0, s), canAsk: true, isSearching: true}, step{ask, s}},
 		"read on credit":   {situation{budget: with(-1, s), canAsk: true, hasRead: true}, step{ask, 10 * s}},

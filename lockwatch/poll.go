@@ -3,6 +3,7 @@ package lockwatch
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 )
 
@@ -54,6 +55,7 @@ func (w *Watcher) plan(hasRead bool) step {
 	s := situation{budget: w.budget, backoff: w.backoff.wait, hasRead: hasRead}
 	if w.conn != nil {
 		s.canAsk, s.isSearching = len(w.conn.questions) > 0, w.locks.isSearching(w.conn.questions)
+		s.isInDoubt = slices.ContainsFunc(w.conn.questions, func(q question) bool { return q.mayBeUnlocked })
 	}
 	return plan(s, time.Now())
 }

@@ -113,7 +113,7 @@ func (o *observation) addRow(r *row) {
 	case r.mode == "ExclusiveLock":
 		o.holder, o.activity, o.term = new(r.holder), r.activity, r.term
 		o.activity.HasTerm = r.term != 0
-		o.lastStatement, o.isBeginning, o.isWorking = r.lastStatement, r.isBeginning, r.isWorking
+		o.lastStatement, o.isBeginning, o.isWorking, o.wasActive = r.lastStatement, r.isBeginning, r.isWorking, r.wasActive
 		o.sessionEnded = r.holder.PID != 0 && r.sessionPID == 0
 		o.holder.Visible = o.sessionEnded || !r.holder.BackendStart.IsZero()
 		if r.holder.PID == 0 {

@@ -1,6 +1,7 @@
 package lockwatch
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -37,6 +38,7 @@ type row struct {
 	lastStatement, transactionStart time.Time
 	isBeginning                     bool // the last statement is one that package leader sends before a term begins
 	isWorking                       bool // it is the work of an application
+	wasActive                       bool // see [observation]
 
 	// The prepared transaction that holds the lock. If there is none, both are empty.
 	gid, owner string
@@ -82,6 +84,7 @@ func (r *row) columns() []column {
 		{"a.xact_start", &r.transactionStart, nullable},
 		{"a.query LIKE ANY ('{%pg_try_advisory%,%xact_start%}')", &r.isBeginning, nullable},
 		{"a.query ~* '[[:<:]](from|insert|update|commit|rollback)[[:>:]]' AND a.query !~* 'pg_'", &r.isWorking, nullable},
+		{"a.state LIKE ANY ('{active,fastpath%}') OR a.state_change >= statement_timestamp()", &r.wasActive, nullable},
 	}
 }
 
@@ -123,6 +126,9 @@ func parse(text []byte, into any) (err error) {
 		var age time.Duration
 		age, err = time.ParseDuration(string(text) + "s")
 		*into = new(max(0, age)) // the clock may have been set back
+	case *answer:
+		text, into.isCheck = bytes.CutSuffix(text, []byte(checkMark))
+		err = parse(text, &into.lastStatement)
 	case *string:
 		if len(text) > maxName {
 			return fmt.Errorf("the name is too long: %d bytes", len(text))

@@ -28,6 +28,7 @@ type observation struct {
 	lastStatement time.Time   // of the holder, by the server's clock; zero if the role cannot see it
 	isBeginning   bool        // that statement is one that package leader sends before a term begins
 	isWorking     bool        // it is the work of an application
+	wasActive     bool        // it ran during the reading, so it can have released the lock since
 	waits         bool        // the holder waits for transactions of earlier terms
 	sharedSince   []time.Time // when the transactions started that share the lock; zero for a prepared one
 }
