@@ -27,7 +27,9 @@ const NoHeartbeat time.Duration = -1
 
 // Lock is an advisory lock to watch.
 type Lock struct {
-	Name string // identifies the lock in snapshots
+	// Name identifies the lock in snapshots. "background-leader", alone or before a "/", marks an election whatever its
+	// Key: if it loses its leader, the Watcher looks for a new primary sooner.
+	Name string
 	Key  lockkey.Key
 	// Databases are the names of the databases in which to watch the lock, or AllDatabases. If empty, it is the database
 	// of the connection.

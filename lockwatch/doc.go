@@ -40,9 +40,11 @@
 //   - I7: The locks of a hot standby are ignored, because they are not the primary's.
 //   - I8: A poll only reads. It runs no functions of other roles. It leaves no settings on its session, because a
 //     connection pooler may share that session.
-//   - I9: The Watcher follows the address of the server. If new connections lead to another primary, it leaves the old
-//     server within 30 seconds, or within one poll during the first minute on a hot standby. It never leaves a server
-//     for a standby.
+//   - I9: The Watcher follows the address of the server. If new connections lead to another primary or database, it
+//     leaves the old one within 30 seconds, or within one poll during the first minute on a hot standby. It never
+//     leaves a server for a standby.
+//   - I10: If an election has lost its leader for longer than a healthy handover takes, the Watcher looks for another
+//     primary every five seconds while nobody leads. It does so for one minute, and at most once in ten minutes.
 //
 // # Concurrency
 //

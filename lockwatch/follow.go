@@ -3,6 +3,7 @@ package lockwatch
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
@@ -11,7 +12,8 @@ import (
 
 // The kept connection can lead to a server that no longer has the leader. After a failover, the old primary can return
 // as a standby before the address leads to the new primary. After a switchover, it can keep its open sessions. So the
-// watcher regularly opens a new connection, and follows it to another primary.
+// watcher regularly opens a new connection, and follows it to another primary. It also follows it to another
+// database, because the connection string can change.
 
 const (
 	// followEvery is the longest time between two checks, unless the time between two polls is longer. With the time for
@@ -24,17 +26,31 @@ const (
 	followAgreement = 3
 )
 
-// endpoint is the server to which a connection leads.
+// If an election has lost its leader, the next one may already lead on another primary. The watcher then searches: it
+// checks more often. The limits keep a service that often has no leader from causing many logins.
+const (
+	searchEvery = 5 * time.Second
+	searchFor   = time.Minute
+	searchAgain = 10 * time.Minute // from the start of one search to the earliest start of the next one
+)
+
+// endpoint is the server and the database to which a connection leads.
 type endpoint struct {
 	started    time.Time // when the server started
 	inRecovery bool
+	datname    string
+}
+
+func (e endpoint) isSame(other endpoint) bool {
+	return e.started.Equal(other.started) && e.datname == other.datname
 }
 
 // follower decides when to check where new connections lead.
 type follower struct {
-	current      endpoint  // of the last successful poll
+	current      endpoint  // of the last reading
 	standbySince time.Time // when a poll first reached current, if that is a standby
 	checkedAt    time.Time // when a new connection was last opened
+	searchedAt   time.Time // when the last search started
 	isDue        bool      // the next poll begins with a check
 }
 
@@ -46,19 +62,43 @@ func (f *follower) reached(server endpoint) {
 	f.current = server
 }
 
-// schedule decides after a successful poll whether the next one begins with a check. interval is the time between the
-// two.
-func (f *follower) schedule(interval time.Duration) bool {
-	now := time.Now()
+// schedule decides after a poll whether the next one begins with a check. interval is the time between the two.
+func (f *follower) schedule(interval time.Duration, hasLostLeader bool) bool {
+	now, every := time.Now(), followEvery
+	switch searched := now.Sub(f.searchedAt); {
+	case !hasLostLeader:
+	case searched >= searchAgain:
+		f.searchedAt, every = now, 0
+	case searched < searchFor-interval/2: // polls may start a little early
+		every = searchEvery
+	}
 	next := now.Add(2*interval - interval/10) // polls may start a little late
-	f.isDue = f.current.inRecovery && now.Sub(f.standbySince) < followClosely || next.Sub(f.checkedAt) > followEvery
+	f.isDue = f.current.inRecovery && now.Sub(f.standbySince) < followClosely || next.Sub(f.checkedAt) > every
 	return f.isDue
+}
+
+// hasLostLeader reports whether an election has been without its leader for longer than a healthy handover takes. A gap
+// that is older than a search does not count, or one abandoned lock would use up the searches of all others.
+func (t *lockTracker) hasLostLeader() bool {
+	for id, lock := range t.locks {
+		hadLeader, overdue := lock.gaps.MaxHandover > 0, lock.gaps.OpenGap.Length-lock.gaps.MaxHandover
+		if lock.state.Known && hadLeader && overdue > 0 && overdue <= searchFor && t.cfg.Locks[id.lock].needsLeader() {
+			return true
+		}
+	}
+	return false
+}
+
+// needsLeader reports whether the lock is that of an election. Any other lock may be taken only for each run.
+func (l Lock) needsLeader() bool {
+	name, _, _ := strings.Cut(l.Name, "/")
+	return l.Key.IsElection() || name == "background-leader"
 }
 
 // isBetter reports whether the watcher should move to the server that a new connection has reached. A standby is never
 // better: a load balancer may send some connections to it.
 func (f *follower) isBetter(found endpoint) bool {
-	return !found.inRecovery && (f.current.inRecovery || !found.started.Equal(f.current.started))
+	return !found.inRecovery && (f.current.inRecovery || !found.isSame(f.current))
 }
 
 // follow replaces the kept connection if new connections reach a better server. It closes the connection if the server
@@ -83,7 +123,7 @@ func (w *Watcher) follow(ctx context.Context) {
 		if err == nil {
 			safesql.Close(another.PgConn)
 		}
-		isBetter = err == nil && again.started.Equal(found.started)
+		isBetter = err == nil && again.isSame(found)
 	}
 	if !isBetter {
 		safesql.Close(conn.PgConn)
@@ -91,7 +131,7 @@ func (w *Watcher) follow(ctx context.Context) {
 	}
 	w.disconnect()
 	w.conn = conn
-	w.transitions.logMove(conn.Conn().RemoteAddr())
+	w.transitions.logMove(conn.Conn().RemoteAddr(), w.follower.current, found)
 }
 
 // followTimeout limits the time that a poll spends on new connections before it uses the kept one.
@@ -102,15 +142,17 @@ func (w *Watcher) reach(ctx context.Context, refused []optional) (conn *connecti
 	if conn, err = w.connect(ctx); err != nil {
 		return nil, found, err
 	}
-	result, err := safesql.Query(ctx, conn.PgConn,
-		withoutFunctions(w.cfg.settings()+"SELECT pg_postmaster_start_time(), pg_is_in_recovery()", refused))
+	columns := []column{
+		{"pg_postmaster_start_time()", &found.started, true},
+		{"pg_is_in_recovery()", &found.inRecovery, false},
+		{"current_database()", &found.datname, false},
+	}
+	result, err := safesql.Query(ctx, conn.PgConn, withoutFunctions(w.cfg.settings()+selectColumns(columns), refused))
 	if err == nil && len(result.Rows) != 1 {
 		err = errInvalidResponse
 	}
 	if err == nil {
-		err = scan(result.Rows[0], []column{
-			{"pg_postmaster_start_time()", &found.started, true}, {"pg_is_in_recovery()", &found.inRecovery, false},
-		})
+		err = scan(result.Rows[0], columns)
 	}
 	if err != nil {
 		safesql.Close(conn.PgConn)

@@ -28,7 +28,7 @@ func (w *Watcher) poll(ctx context.Context) error {
 		return context.Cause(ctx) // the caller stopped the poll, so the target has not failed
 	}
 	next := *w.snapshot.Load()
-	timing.at, timing.validity = time.Now(), next.validity
+	timing.at, timing.validity = time.Now(), next.validity+next.followTime
 	next.At, next.Changes = timing.at, nil
 	if reads {
 		err = w.record(&next, result, timing, err)
@@ -65,6 +65,7 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 	if err == nil {
 		w.budget.spend(timing.began, costOf(result, timing.took()))
 		w.transitions.logBudget(w.budget)
+		w.follower.reached(endpoint{result.server.Started, result.inRecovery, result.current})
 	}
 	isKnown := err == nil && !result.inRecovery
 	next.Changes = w.locks.update(result, isKnown, timing)
@@ -85,7 +86,6 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 	}
 	next.InRecovery, next.ServerLocks, next.ReadAt = result.inRecovery, result.locks, next.At
 	next.fillServerTime(result.serverNow)
-	w.follower.reached(endpoint{result.server.Started, result.inRecovery})
 	return nil
 }
 
@@ -95,9 +95,9 @@ func (w *Watcher) publish(next Snapshot, took time.Duration) {
 	next.lastPollTime, next.followTime = max(took, w.budget.cost), 0 // the next poll may read pg_locks
 	if next.Err == nil {
 		next.LastSuccess = next.At
-		if w.follower.schedule(next.Interval) {
-			next.followTime = w.cfg.followTimeout()
-		}
+	}
+	if w.conn != nil && w.follower.schedule(next.Interval, w.locks.hasLostLeader()) {
+		next.followTime = w.cfg.followTimeout()
 	}
 	next.validity = staleAfter*w.cfg.PollInterval + next.lastPollTime
 	next.Locks = w.locks.states()

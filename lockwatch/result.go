@@ -20,7 +20,7 @@ type pollResult struct {
 	locks      int64 // number of rows in pg_locks
 	rows       int   // number of rows in the result
 	databases  map[string]databaseResult
-	hasCurrent bool             // databases has the one that the connection uses
+	current    string           // the one of them that the connection uses
 	counted    map[session]bool // holders that are already counted
 }
 
@@ -80,10 +80,12 @@ func (result *pollResult) addRow(r *row) error {
 	result.queryTime = max(0, r.result.serverNow.Sub(r.queriedAt)) // the clock may have been set back
 	database, known := result.databases[r.database.datname]
 	if !known {
-		if r.database.isCurrent && result.hasCurrent {
-			return errors.New("more than one current database")
+		if r.database.isCurrent {
+			if result.databases[result.current].isCurrent {
+				return errors.New("more than one current database")
+			}
+			result.current = r.database.datname
 		}
-		result.hasCurrent = result.hasCurrent || r.database.isCurrent
 		database = r.database
 		database.locks = make(map[lockkey.Key]observation)
 		result.databases[database.datname] = database

@@ -86,8 +86,13 @@ func (l *transitionLog) logHolders(changes []Term) {
 	}
 }
 
-// logMove logs that the watcher now uses another server.
-func (l *transitionLog) logMove(address net.Addr) {
+// logMove logs that the watcher now uses another server or database.
+func (l *transitionLog) logMove(address net.Addr, from, to endpoint) {
+	if from.datname != to.datname {
+		l.logger.InfoContext(context.Background(), "new connections reach another database: watching that one",
+			slog.String("address", address.String()), slog.String("datname", to.datname))
+		return
+	}
 	l.logger.InfoContext(context.Background(), "new connections reach another primary: watching that one",
 		slog.String("address", address.String()))
 }

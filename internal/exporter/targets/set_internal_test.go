@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -217,4 +218,37 @@ func TestMissingLeaderInOneOfAllDatabasesStaysVisible(t *testing.T) {
 	if !slices.ContainsFunc(locks, func(l status.Lock) bool { return l.Datname == lost.Name }) {
 		t.Errorf("check omits the database: %+v", locks)
 	}
+}
+
+// The server is real. The simulated time stands still while the watcher waits for it.
+func TestWatcherFollowsAChangedDatabaseInTheDSNFile(t *testing.T) {
+	wrong, right := pgtest.Database(t), pgtest.Database(t)
+	hold(t, right)
+	dsnFile, file := filepath.Join(t.TempDir(), "dsn"), filepath.Join(t.TempDir(), "targets.yml")
+	synctest.Test(t, func(t *testing.T) {
+		write := func(path, content string) {
+			if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		write(dsnFile, wrong.DSN)
+		write(file, "targets: [{name: one, dsn_file: '"+dsnFile+"'}]")
+		logger := slog.New(slog.DiscardHandler)
+		terms := history.Open(history.Config{Logger: logger})
+		defer func() { _ = terms.Close() }()
+		s, err := Start(t.Context(), Config{File: file}, terms, logger)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		for _, db := range []*pgtest.DB{wrong, right} {
+			write(dsnFile, db.DSN)
+			time.Sleep(30 * time.Second)
+			synctest.Wait()
+			locks := s.Targets()[0].Snapshot().Locks
+			if len(locks) != 1 || locks[0].Datname != db.Name || (locks[0].Holder() != nil) != (db == right) {
+				t.Errorf("%+v, want only the lock in %s", locks, db.Name)
+			}
+		}
+	})
 }
