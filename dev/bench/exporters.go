@@ -14,8 +14,12 @@ type samplesByName map[string]samples
 
 func (s samplesByName) add(name string, value float64) { s[name] = append(s[name], value) }
 
-// measureExporters measures scrapes and the delay of other sessions on servers with many locks.
+// measureExporters measures scrapes and the delay of other sessions on servers with many locks. Before that, it
+// measures what a busy holder costs.
 func measureExporters(ctx context.Context, b *bench) error {
+	if err := b.busyHolder(ctx); err != nil {
+		return err
+	}
 	beds := make(map[string]*testbed)
 	defer func() {
 		for _, bed := range beds {
