@@ -3,7 +3,6 @@ package lockwatch
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
@@ -24,14 +23,6 @@ const (
 	// followAgreement is how many new connections in a row must reach the same other primary before the watcher leaves a
 	// primary. It keeps a load balancer that alternates between two primaries from sending the watcher back and forth.
 	followAgreement = 3
-)
-
-// If an election has lost its leader, the next one may already lead on another primary. The watcher then searches: it
-// checks more often. The limits keep a service that often has no leader from causing many logins.
-const (
-	searchEvery = 5 * time.Second
-	searchFor   = time.Minute
-	searchAgain = 10 * time.Minute // from the start of one search to the earliest start of the next one
 )
 
 // endpoint is the server and the database to which a connection leads.
@@ -75,24 +66,6 @@ func (f *follower) schedule(interval time.Duration, hasLostLeader bool) bool {
 	next := now.Add(2*interval - interval/10) // polls may start a little late
 	f.isDue = f.current.inRecovery && now.Sub(f.standbySince) < followClosely || next.Sub(f.checkedAt) > every
 	return f.isDue
-}
-
-// hasLostLeader reports whether an election has been without its leader for longer than a healthy handover takes. A gap
-// that is older than a search does not count, or one abandoned lock would use up the searches of all others.
-func (t *lockTracker) hasLostLeader() bool {
-	for id, lock := range t.locks {
-		hadLeader, overdue := lock.gaps.MaxHandover > 0, lock.gaps.OpenGap.Length-lock.gaps.MaxHandover
-		if lock.state.Known && hadLeader && overdue > 0 && overdue <= searchFor && t.cfg.Locks[id.lock].needsLeader() {
-			return true
-		}
-	}
-	return false
-}
-
-// needsLeader reports whether the lock is that of an election. Any other lock may be taken only for each run.
-func (l Lock) needsLeader() bool {
-	name, _, _ := strings.Cut(l.Name, "/")
-	return l.Key.IsElection() || name == "background-leader"
 }
 
 // isBetter reports whether the watcher should move to the server that a new connection has reached. A standby is never

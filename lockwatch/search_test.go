@@ -128,6 +128,20 @@ func TestWatcherShowsTheLeaderOfANewPrimaryWithinThreeCheckIntervals(t *testing.
 	}
 }
 
+// A replica takes the lock on the old primary, notices the failover, and releases the lock.
+func TestBriefHolderDoesNotDelayTheSearch(t *testing.T) {
+	server := pgtest.Cluster(t, pgserver.Options{})
+	synctest.Test(t, func(t *testing.T) {
+		s := newStory(t, server, "leader", lockkey.BackgroundLeader())
+		s.hold(2 * time.Second)
+		for range 4 {
+			s.free(4 * time.Second)
+			s.hold(time.Second)
+		}
+		s.wantLogins([]int{0}, every(5, 10, 20))
+	})
+}
+
 func TestSearchLastsAMinuteAndRepeatsAfterTenAtTheEarliest(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	synctest.Test(t, func(t *testing.T) {

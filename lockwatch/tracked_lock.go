@@ -43,6 +43,7 @@ type trackedLock struct {
 	isOptional bool        // only AllDatabases includes the database
 	heartbeat  heartbeat
 	gaps       gapMeter
+	loss       loss
 }
 
 func newTrackedLock(datname string, lock Lock, checkInterval time.Duration) *trackedLock {
@@ -87,6 +88,7 @@ func (l *trackedLock) observe(o observation, resumed ...Term) (changes []Term) {
 	if !l.isUnused() {
 		l.gaps.observe(o, l.state.Verdict, verdict, &l.heartbeat)
 	}
+	l.loss.observe(verdict, l.state.Verdict.Leads() && len(changes) == 0, o.at)
 	unverified, now := l.unverified(o, verdict), cmp.Or(o.askedAt, o.serverNow)
 	if len(changes) > 0 || verdict != l.state.Verdict || unverified != l.state.Unverified {
 		l.state.Streak = Streak{After: l.state.Streak.End, Start: now}
