@@ -1,11 +1,15 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
+	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // load reads the configuration, and warns about settings that may not have the expected effect.
@@ -37,12 +41,31 @@ func (p *program) checkConfig() int {
 	if err = errors.Join(err, p.validateWeb()); err != nil {
 		return p.invalid(err)
 	}
-	locks := 0
+	var locks []lockwatch.Lock
 	for _, target := range c.Targets {
-		locks += len(target.Locks)
+		locks = append(locks, target.Locks...)
 	}
-	fmt.Fprintf(p.stdout, "the configuration is valid: %s, %s\n", count(len(c.Targets), "target"), count(locks, "lock"))
+	for _, name := range config.OwnNames(locks) {
+		p.fail("warning: the shipped alert rules ignore the lock %q: %s", name, ownNameHint)
+	}
+	fmt.Fprintf(p.stdout, "the configuration is valid: %s, %s\n", count(len(c.Targets), "target"),
+		count(len(locks), "lock"))
 	return exitOK
+}
+
+// ownNameHint follows the warning about a lock that the shipped rules ignore.
+const ownNameHint = "to be paged when nobody holds it, write election in place of name"
+
+// logOwnNames warns of each lock that the shipped rules ignore.
+func logOwnNames(ctx context.Context, logger *slog.Logger, targets []status.Target) {
+	var locks []lockwatch.Lock
+	for _, target := range targets {
+		locks = append(locks, target.Locks...)
+	}
+	for _, name := range config.OwnNames(locks) {
+		logger.WarnContext(ctx, "the shipped alert rules ignore a lock",
+			slog.String("lock", name), slog.String("hint", ownNameHint))
+	}
 }
 
 // count returns the number and the noun, in the plural if necessary.

@@ -44,18 +44,26 @@ func (p *program) serve(ctx context.Context) int {
 	}
 	defer set.Close() // must come before terms.Close, which saves the last terms of the watchers
 	tuneCollector(len(set.Targets()))
+	logOwnNames(ctx, logger, set.Targets())
+	reload := func(ctx context.Context) error {
+		err := set.Reload(ctx)
+		if err == nil {
+			logOwnNames(ctx, logger, set.Targets())
+		}
+		return err
+	}
 	pages := web.Config{
 		Targets: set.Targets, Metrics: set, History: terms, Pprof: p.pprof, Version: version.Version, Logger: logger,
 		Events: eventsOf(ctx, set), Jobs: set.Jobs,
 	}
 	if p.lifecycle {
-		pages.Reload = set.Reload
+		pages.Reload = reload
 	}
 	logger.InfoContext(ctx, "starting", slog.String("version", version.Info()))
 	var reloading sync.WaitGroup
 	reloading.Go(func() {
 		for range hangups {
-			_ = set.Reload(ctx) // the error is in the log
+			_ = reload(ctx) // the error is in the log
 		}
 	})
 	err = httpserver.Run(ctx, web.New(pages), p.web, logger)

@@ -63,3 +63,23 @@ func TestEmptyPasswordFileIsNamedInAWarningAndInTheRefusedLogin(t *testing.T) {
 		t.Errorf("check: exit code %d\n%s", code, problem)
 	}
 }
+
+func TestEachLockThatTheRulesIgnoreIsNamedOnce(t *testing.T) {
+	dsn := pgtest.Database(t).DSN
+	content := fmt.Sprintf(`targets:
+  - {name: a, dsn: '%s', locks: [{key: 1}, {election: x}, {name: background-leader/y, key: 2}, {name: mail/eu, key: 3}]}
+  - {name: b, dsn: '%[1]s', locks: [{name: background-leader, key: 1}, {name: mail, key: 3}]}`, dsn)
+	file := newTestFile(t, content)
+	code, _, warnings := command(t, "--config.check", "--config.file="+string(file))
+	if code != exitOK || strings.Count(warnings, "\n") != 1 || !strings.Contains(warnings, `ignore the lock "mail"`) {
+		t.Errorf("--config.check: exit code %d\n%s", code, warnings)
+	}
+	e := startExporter(t, "--config.file="+string(file), "--web.enable-lifecycle")
+	if log := e.log.String(); strings.Count(log, "rules ignore") != 1 || !strings.Contains(log, `a lock" lock=mail `) {
+		t.Errorf("at the start:\n%s", log)
+	}
+	file.write(t, strings.ReplaceAll(content, "mail", "import"))
+	if e.reload(t); !strings.Contains(e.log.String(), `rules ignore a lock" lock=import `) {
+		t.Errorf("after a reload:\n%s", e.log)
+	}
+}

@@ -6,7 +6,9 @@ config:
       dsn_file: /run/secrets/leader-exporter/dsn
       labels: {deployment: "$(POD_NAMESPACE)/api"}
       locks:
-        - {name: nightly-import, key: "7022349876123456789"} # in quotes, because Helm rounds large numbers
+        - election: nightly-import # with name in place of election, the rules would ignore the lock
+          key: "7022349876123456789" # in quotes, because Helm rounds large numbers
+          check_interval: none # the leader keeps the lock, and sends no regular statement
 secrets: [leader-exporter, leader-exporter-web]
 args: [--web.config.file=/run/secrets/leader-exporter-web/web.yml, --log.format=json]
 history: {size: 1Gi}

@@ -18,6 +18,8 @@ config:
       labels: {deployment: "$(POD_NAMESPACE)/api"}
       # If your replicas set an Election, name it here. Otherwise the default one has no leader, which pages.
       # locks: [{election: NAME}]
+      # If your service takes an advisory lock itself, name its key. "leader-exporter locks" lists the keys.
+      # locks: [{key: "42", check_interval: none}]
 
 # Existing Secrets. Each of their keys becomes a file: /run/secrets/SECRET/KEY.
 # The exporter trusts Mozilla's certificate authorities. For a private one, add --from-file=ca.crt to the command at the

@@ -167,6 +167,27 @@ func TestNotesWarnOfATargetWithoutDeployment(t *testing.T) {
 	}
 }
 
+func TestNotesNameEachLockThatTheRulesIgnore(t *testing.T) {
+	t.Parallel()
+	values := write(t, `config: {targets: [{name: a, locks: [{name: mail/eu, key: "1"}, {key: "3"}, {election: reports},
+  {name: background-leader/x, key: "2"}]}, {name: b, locks: [{name: mail, key: "1"}]}, {name: c}]}`)
+	out, problems, err := helm(t, "install", "a", chart, "--dry-run=client", "--values="+values)
+	if err != nil || strings.Count(out, "rules ignore") != 1 || !strings.Contains(out, `rules ignore the lock "mail".`) {
+		t.Errorf("want one warning, about mail: %v\n%s%s", err, problems, out)
+	}
+}
+
+func TestRulesCoverTheLocksOfEachExample(t *testing.T) {
+	t.Parallel()
+	examples(t, func(t *testing.T, values string) {
+		out, problems, err := helm(t, "install", "a", chart, "--dry-run=client", "--values="+values)
+		_, notes, hasNotes := strings.Cut(out, "\nNOTES:")
+		if err != nil || !hasNotes || strings.Contains(notes, "rules ignore") {
+			t.Errorf("%v\n%s%s", err, problems, notes)
+		}
+	})
+}
+
 func TestBadValuesAreRefused(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{

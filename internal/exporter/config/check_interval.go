@@ -51,6 +51,17 @@ func LockNames(path string) (names []string, err error) {
 	return slices.Compact(names), err
 }
 
+// OwnNames returns those values of the label lock that the shipped rules ignore, sorted.
+func OwnNames(locks []lockwatch.Lock) (names []string) {
+	for _, lock := range locks {
+		if label, _, _ := strings.Cut(lock.Name, "/"); label != DefaultLock {
+			names = append(names, label)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // checkIntervalFromEnvironment returns 0 if the variable is not set.
 func checkIntervalFromEnvironment() (time.Duration, error) {
 	text := input.Variable(intervalVariable)

@@ -215,13 +215,16 @@ func (d *decoder) labels(n *yaml.Node, at string, into map[string]string) {
 }
 
 // lock reads one lock of a target: the one of an election, or one with a name and a key. As in the elector, a key can
-// override that of the election. names has the names of the locks before it.
+// override that of the election. A key alone is that of the default election, as in the environment. names has the
+// names of the locks before it.
 func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch.Lock {
 	var l lockwatch.Lock
 	var election *lockwatch.Lock
-	hasKey := false
+	hasName, hasKey := false, false
 	d.mapping(n, at, map[string]func(*yaml.Node, string){
-		"name": func(n *yaml.Node, at string) { l.Name = d.uniqueName(n, at, names, "lock of the target") },
+		"name": func(n *yaml.Node, at string) {
+			l.Name, hasName = d.uniqueName(n, at, names, "lock of the target"), true
+		},
 		"key": func(n *yaml.Node, at string) {
 			hasKey = true
 			text := d.setting(n, at)
@@ -257,7 +260,12 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 	}
 	switch {
 	case l.Name == "" && !hasKey:
-		d.problem(n, `%s: set election ("" is the default one), or name and key`, at)
+		d.problem(n, `%s: set election ("" is the default one), or key`, at)
+	case !hasName && names[DefaultLock]:
+		d.problem(n, "%s: a key alone means the default election, which the target already has: "+
+			"add election with a name of your choice", at)
+	case !hasName:
+		l.Name, names[DefaultLock] = DefaultLock, true
 	case l.Name == "":
 		d.problem(n, "%s.name is missing", at)
 	case !hasKey:

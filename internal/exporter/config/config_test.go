@@ -179,13 +179,21 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 			"targets:\n  - name: a\n    dsn: host=h\n    labels:\n      lock: c\n",
 			[]string{":5: targets[0].labels.lock: the exporter or Prometheus already uses this label"},
 		},
-		"lock without name": {
-			lock + "      - {key: 1/2}\n",
+		"lock with an empty name": {
+			lock + "      - {name: '', key: 1/2}\n",
 			[]string{":5: targets[0].locks[0].name is missing"},
+		},
+		"two keys alone": {
+			lock + "      - {key: 1/2}\n      - {key: 3}\n",
+			[]string{":6: targets[0].locks[1]: a key alone means the default election, which the target already has"},
+		},
+		"key alone before the default election": {
+			lock + "      - {key: 1/2}\n      - {election: ''}\n",
+			[]string{`:6: targets[0].locks[1].election: another lock of the target already has the name "background-leader"`},
 		},
 		"lock with databases only": {
 			lock + "      - {databases: [app]}\n",
-			[]string{`:5: targets[0].locks[0]: set election ("" is the default one), or name and key`},
+			[]string{`:5: targets[0].locks[0]: set election ("" is the default one), or key`},
 		},
 		"lock without key": {
 			lock + "      - {name: l}\n",

@@ -56,6 +56,7 @@ func TestKeyOverridesThatOfTheElection(t *testing.T) {
 		"{election: billing, key: 0x2A}": "background-leader/billing",
 		"{key: 0x2A, election: billing}": "background-leader/billing",
 		`{election: "", key: 42}`:        "background-leader",
+		"{key: 42}":                      "background-leader",
 	} {
 		if got := loadLock(t, text).Targets[0].Locks[0]; got.Name != name || got.Key != lockkey.Bigint(42) {
 			t.Errorf("%s: name %q and key %v, want %q and 42", text, got.Name, got.Key, name)
