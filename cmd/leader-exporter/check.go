@@ -36,6 +36,9 @@ func (p *program) check(ctx context.Context) int {
 	if p.output != "json" && slices.ContainsFunc(locks, status.Lock.LacksOnlyDetails) {
 		p.fail("check: hint: to see CLIENT, BACKEND START and HEARTBEAT AGE, grant pg_read_all_stats to the exporter's role")
 	}
+	if p.output != "json" && slices.ContainsFunc(locks, func(l status.Lock) bool { return l.State == status.Unheld }) {
+		p.fail("check: hint: to see which keys are held, run \"leader-exporter locks\" with the same configuration")
+	}
 	return worst
 }
 

@@ -46,6 +46,28 @@ func TestShippedRulesPageForTheLockOfTheGuide(t *testing.T) {
 	requireAlert(t, "the new replica was rolled back", seriesOf(held)+fmt.Sprintf(standby, "1 1 stale"), page)
 }
 
+// The exporter runs with the lock of Install's section on such locks, and its rule runs beside the shipped ones.
+func TestLockThatIsTakenForEachRunPagesOnlyIfHeldTooLong(t *testing.T) {
+	t.Parallel()
+	db := pgtest.Database(t)
+	rule := string(newTestFile(t, manual.Block(t, "yaml", "alert: LockHeldTooLong")))
+	file := "check_interval: 1ms\ntargets:\n- name: a\n  dsn: " + db.DSN + "\n  labels: {deployment: prod}\n  " +
+		manual.Block(t, "yaml", "locks: [{name: import")
+	e := startExporter(t, "--config.file="+string(newTestFile(t, file)))
+	run := lockAs(t, db, "import-1", "SELECT pg_advisory_lock(42)")
+	held := e.awaitMetrics(t, []string{`leader_lock_held{.*} 1`, `heartbeat_age_seconds{.*} (0\.[1-9]|[1-9][\d.]*\n)`})
+	if err := run.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	free := e.awaitMetrics(t, []string{`leader_lock_held{.*} 0`})
+
+	requireAlert(t, "between two runs", seriesOf(free), "", rule)
+	requireAlert(t, "each scrape meets a run of four minutes", strings.NewReplacer("+15x40", "+15x15 0+15x15 0+15x15").
+		Replace(seriesOf(held)), "", rule)
+	requireAlert(t, "the lock is stranded", seriesOf(held), `ALERTS{alertname="LockHeldTooLong",alertstate="firing",`+
+		`datname="`+db.Name+`",deployment="prod",lock="import",severity="critical",target="a"}`, rule)
+}
+
 // seriesOf returns promtool's input for ten minutes in which only the ages in the exporter's metrics change.
 func seriesOf(metrics string) string {
 	var series strings.Builder
@@ -59,18 +81,20 @@ func seriesOf(metrics string) string {
 	return series.String()
 }
 
-// requireAlert fails unless the shipped rules fire only this alert, or none, after ten minutes of the series.
-func requireAlert(t *testing.T, situation, series, alert string) {
+// requireAlert fails unless the shipped rules and those in more files fire only this alert, or none, after ten minutes
+// of the series.
+func requireAlert(t *testing.T, situation, series, alert string, more ...string) {
 	t.Helper()
 	rules, err := filepath.Abs("../../deploy/prometheus/background-leader.rules.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
+	rules = strings.Join(append(more, rules), `", "`)
 	if alert != "" {
 		alert = fmt.Sprintf("{labels: %q, value: 1}", alert)
 	}
 	path := filepath.Join(t.TempDir(), "test.yaml")
-	if err := os.WriteFile(path, fmt.Appendf(nil, `{rule_files: [%q], evaluation_interval: 15s, tests: [{interval: 15s,
+	if err := os.WriteFile(path, fmt.Appendf(nil, `{rule_files: ["%s"], evaluation_interval: 15s, tests: [{interval: 15s,
 		input_series: [%s], promql_expr_test: [{expr: 'ALERTS{alertstate="firing"}', eval_time: 10m, exp_samples: [%s]}]}]}`,
 		rules, series, alert), 0o600); err != nil {
 		t.Fatal(err)

@@ -80,6 +80,7 @@ func TestCheckNamesTheHeldKeyWithTheSameNumbers(t *testing.T) {
 		t.Setenv("LEADER_EXPORTER_KEY", test.key)
 		for _, output := range []string{"--output=table", "--output=json"} {
 			code, table, problem := command(t, "check", output)
+			problem, _, _ = strings.Cut(problem, "leader-exporter: check: hint: to see which keys are held")
 			if problem = unverified.ReplaceAllString(problem, ""); code != test.code || problem != test.want {
 				t.Errorf("key %s: exit code %d, want %d and %q\n%s%s", test.key, code, test.code, test.want, table, problem)
 			}

@@ -47,7 +47,8 @@ selects the database:
   PGHOST, PGDATABASE, ...   the variables of libpq
 
 LEADER_EXPORTER_ELECTION is the name of the replicas' election, if it has one.
-LEADER_EXPORTER_KEY is the key of their lock, if they set one.
+LEADER_EXPORTER_KEY is the key of their lock, if they set one. The command
+locks lists the keys that are in use.
 LEADER_EXPORTER_CHECK_INTERVAL is how often their leader sends a statement, or
 none if it sends none.
 
@@ -84,7 +85,7 @@ type program struct {
 	pprof       bool
 
 	code     int    // exit code of the command
-	output   string // format of check, watch and terms
+	output   string // format of check, locks, watch and terms
 	election string // of check
 	terms    termsOptions
 	rules    alerts.Params
@@ -123,6 +124,8 @@ func (p *program) newRoot(ctx context.Context) *cobra.Command {
 	check := newCommand("check", "Poll each server once and print who leads.", p.check)
 	p.declareOutput(check, "table")
 	check.Flags().StringVar(&p.election, "election", "", "The `name` or key of the election. Default: all that are set.")
+	locks := newCommand("locks", "List the advisory locks of each server, to find a key.", p.listLocks)
+	p.declareOutput(locks, "table")
 	watch := newCommand("watch", "Print a line for each change of the leader until Ctrl-C.", p.watch)
 	p.declareOutput(watch, "text")
 	terms := newCommand("terms", "Print who led when, newest first.", p.printTerms)
@@ -130,7 +133,7 @@ func (p *program) newRoot(ctx context.Context) *cobra.Command {
 	p.terms.declare(terms.Flags())
 	rules := newCommand("rules", "Print alert rules for Prometheus, its Operator or Grafana.", p.printRules)
 	declareRules(rules.Flags(), &p.rules)
-	root.AddCommand(serve, check, watch, terms, p.newJobs(), rules, newManual())
+	root.AddCommand(serve, check, locks, watch, terms, p.newJobs(), rules, newManual())
 	return root
 }
 

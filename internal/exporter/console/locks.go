@@ -24,8 +24,7 @@ func PrintLocks(w io.Writer, format string, locks []status.Lock) error {
 		return nil
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprint(table, "TARGET\tDATNAME\tLOCK\tKEY\tVERDICT\tPID\tAPPLICATION\tUSER\tCLIENT\t",
-		"BACKEND START\tHEARTBEAT AGE\tWAITERS\n")
+	fmt.Fprint(table, "TARGET\tDATNAME\tLOCK\tKEY\tVERDICT\t", holderColumns)
 	for _, lock := range locks {
 		printLock(table, lock)
 	}
@@ -35,19 +34,27 @@ func PrintLocks(w io.Writer, format string, locks []status.Lock) error {
 // printLock prints a row of the table.
 func printLock(table io.Writer, lock status.Lock) {
 	var holder status.Holder
-	start, age := "-", "-"
 	if lock.Holder != nil {
 		holder = *lock.Holder
 	}
+	Printf(table, "%s\t%s\t%s\t%s\t%s\t", lock.Target, cmp.Or(lock.Datname, "-"), lock.Lock, lock.Key, lock.Verdict())
+	printHolder(table, holder, lock.Waiters)
+}
+
+// holderColumns is the end of the header of a table of locks.
+const holderColumns = "PID\tAPPLICATION\tUSER\tCLIENT\tBACKEND START\tHEARTBEAT AGE\tWAITERS\n"
+
+// printHolder ends a row with the cells of holderColumns.
+func printHolder(table io.Writer, holder status.Holder, waiters *int) {
+	start, age := "-", "-"
 	if holder.BackendStart != nil {
 		start = holder.BackendStart.Format(time.RFC3339)
 	}
 	if holder.HeartbeatAgeSeconds != nil {
 		age = time.Duration(*holder.HeartbeatAgeSeconds * float64(time.Second)).Round(time.Millisecond).String()
 	}
-	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
-		lock.Target, cmp.Or(lock.Datname, "-"), lock.Lock, lock.Key, lock.Verdict(), pid(holder.PID),
-		orDash(holder.ApplicationName), orDash(holder.Usename), orDash(holder.ClientAddr), start, age, orDash(lock.Waiters))
+	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", pid(holder.PID),
+		orDash(holder.ApplicationName), orDash(holder.Usename), orDash(holder.ClientAddr), start, age, orDash(waiters))
 }
 
 // pid formats a process ID. A prepared transaction has none.

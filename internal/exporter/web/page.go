@@ -68,6 +68,7 @@ type lockRow struct {
 	Terms     []Term // newest first, at most tableTerms
 	Timeline  timeline
 	Truncated bool // there may be older terms in the range
+	NeverHeld bool // the lock is free, and the history has no term with its key
 
 	Jobs     *jobTable // nil if there are none
 	JobNotes jobNotes
@@ -150,6 +151,9 @@ func (h *handler) page(r *http.Request, span time.Duration) *page {
 func (l *lockRow) addPast(newest history.Page, present status.TermSet, now time.Time, span time.Duration) {
 	terms, past := present.Convert(newest), status.NewTimeline(l.Lock, l.snapshot, newest.Terms, now)
 	l.Answer = newAnswer(l.Lock, l.snapshot, terms, past, now)
+	l.NeverHeld = l.State == status.Unheld && !slices.ContainsFunc(newest.Terms, func(e history.Entry) bool {
+		return e.Key.IsZero() || e.Key.String() == l.Key // old history files have no keys
+	})
 	begin := now.Add(-span)
 	for _, t := range terms[:min(len(terms), tableTerms)] {
 		if !t.LastSeen.Before(begin) {

@@ -38,7 +38,7 @@ func TestStatusPageShowsWhoLeadsOrWhyThatIsUnknown(t *testing.T) {
 	got := pageText(response)
 	for _, want := range []string{
 		"held leader in db plexsphere-1 leads , for 25 hours",
-		"Holds the lock since " + start.UTC().Format("2006-01-02 15:04 UTC") + " Last statement 1 second ago " +
+		"First seen " + start.UTC().Format("2006-01-02 15:04 UTC") + " Last statement 1 second ago " +
 			"Waiting sessions 2",
 		"free leader in db Nobody leads , for at least 49 minutes; last: api",
 		"api 8 " + ended.Start.UTC().Format("2006-01-02 15:04:05 UTC") + " between ",

@@ -78,13 +78,13 @@ func TestHoldersOmitInvisibleDetails(t *testing.T) {
 		{
 			lockwatch.Holder{PID: 7},
 			map[string]any{"visible": false},
-			"backend 7 (other details not visible)", "Application name none User not visible Process ID 7",
+			"backend 7 (other details not visible)", "Application name none User not visible Backend PID 7",
 		},
 		{
 			lockwatch.Holder{PID: 7, ApplicationName: "shop/api-1", Usename: "api"},
 			map[string]any{"visible": false, "application_name": "shop/api-1", "usename": "api"},
 			"backend 7, shop/api-1, api (other details not visible)",
-			"api-1 leads , for 0 seconds Application name shop/api-1 User api Process ID 7",
+			"api-1 leads , for 0 seconds Application name shop/api-1 User api Backend PID 7",
 		},
 		{
 			lockwatch.Holder{PID: 7, Visible: true, Usename: "api"},

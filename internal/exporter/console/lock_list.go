@@ -1,0 +1,103 @@
+package console
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"text/tabwriter"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/locklist"
+)
+
+// PrintLockList prints the advisory locks of the servers: as one JSON object for each server if format is json,
+// otherwise as a table, followed by the settings that watch them.
+func PrintLockList(w io.Writer, format string, servers []locklist.Server) error {
+	if format == "json" {
+		encoder := json.NewEncoder(Writer{w})
+		encoder.SetIndent("", "  ")
+		for _, server := range servers {
+			if err := encoder.Encode(server); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	out := bufio.NewWriter(w) // Flush returns any error
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprint(table, "TARGET\tDATNAME\tKEY\tMODE\tKIND\tWATCHED\t", holderColumns)
+	for _, server := range servers {
+		for _, l := range server.Locks {
+			Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t", l.Target, l.Datname, l.Key, l.Mode, l.Kind, watched(l))
+			printHolder(table, l.Holder, &l.Waiters)
+		}
+	}
+	_ = table.Flush()
+	for _, server := range servers {
+		if server.Omitted > 0 {
+			Printf(out, "Left out: %v more on target %s.\n", server.Omitted, server.Targets[0])
+		}
+	}
+	printSettings(out, unwatched(servers, locklist.Other))
+	if len(unwatched(servers, locklist.Library)) > 0 {
+		fmt.Fprint(out, "\nTo watch a lock of the kind library, name its database in the connection string. If its "+
+			"replicas set\nElection or Key, set LEADER_EXPORTER_ELECTION or LEADER_EXPORTER_KEY to the same.\n")
+	}
+	return out.Flush()
+}
+
+// watched returns the cell of the column WATCHED.
+func watched(l locklist.Lock) string {
+	switch {
+	case l.Watched:
+		return "yes"
+	case l.Kind == locklist.Auxiliary:
+		return "-"
+	default:
+		return "no"
+	}
+}
+
+// unwatched returns the locks of a kind that can have a leader, and that no target watches.
+func unwatched(servers []locklist.Server, kind locklist.Kind) (locks []locklist.Lock) {
+	for _, server := range servers {
+		for _, l := range server.Locks {
+			if l.Kind == kind && l.Mode == locklist.Exclusive && !l.Watched && !server.InRecovery {
+				locks = append(locks, l)
+			}
+		}
+	}
+	return locks
+}
+
+// maxSettings is the number of locks whose settings are printed.
+const maxSettings = 10
+
+// plainName matches a name that means nothing to a shell, to YAML or to the exporter's file.
+var plainName = regexp.MustCompile(`^[\pL\pN_.-]+( [\pL\pN_.-]+)*$`)
+
+// printSettings prints how to watch each lock. People paste this text, so it has no name that others can choose, except
+// for the plain name of a database.
+func printSettings(w io.Writer, locks []locklist.Lock) {
+	if len(locks) == 0 {
+		return
+	}
+	fmt.Fprint(w, "\nIf your leader keeps its lock between runs, watch it with these variables, or with this line in a "+
+		"target\nof the configuration file.\n")
+	for _, l := range locks[:min(len(locks), maxSettings)] {
+		datname, condition := l.Datname, ""
+		if !plainName.MatchString(datname) {
+			datname = "YOUR-DATABASE"
+		}
+		if l.Elsewhere {
+			condition = " (for the variables, also name that database in the connection string)"
+		}
+		Printf(w, "\nFor %s in database %s%s:\n", l.Key, datname, condition)
+		Printf(w, "  export LEADER_EXPORTER_KEY=%s LEADER_EXPORTER_CHECK_INTERVAL=none\n", l.Key)
+		Printf(w, "  locks: [{key: \"%s\", check_interval: none, databases: [\"%s\"]}]\n", l.Key, datname)
+	}
+	if len(locks) > maxSettings {
+		fmt.Fprint(w, "\nFor another lock of the table, put in its key and its database.\n")
+	}
+}
