@@ -12,7 +12,7 @@
 #   psql, prometheus, promtool, amtool, chromium, curl, git
 #   mkdocs      MkDocs with the theme Material, for the website
 #   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks and the tests of deploy/exporters
-#   npm         for the plugin
+#   npm         for the plugin, and for the test with a service in JavaScript
 #   micromamba  for dev/tools/postgres.sh and dev/tools/kubernetes.sh
 #   lintian, rpm, mmdebstrap, systemd-nspawn  to test the packages
 #
