@@ -21,6 +21,8 @@ import (
 
 const folder = "../../../docs/runbooks"
 
+var defaultKey = regexp.MustCompile(`1886156915|classid = `)
+
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
 // Each block of each runbook works as a whole when you paste it. Package scenarios runs them during the incidents.
@@ -33,6 +35,7 @@ func TestEveryCommandWorksWhenPasted(t *testing.T) {
 	values := map[string]string{
 		"YOUR-DEPLOYMENT": "prod", "YOUR-JOB": "leader-exporter", "YOUR-LOOP": "sweep",
 		"YOUR-CONNECTION-STRING": db.DSN, "YOUR-PID": "0", "YOUR-ROLE": "postgres", "YOUR-TRANSACTION": "none",
+		"YOUR-ELECTION": "background-leader", "YOUR-KEY": "1886156915/1",
 	}
 	conn, queries, statements := db.Connect(t), []string{}, make(map[string]string)
 	for _, command := range commands {
@@ -40,6 +43,9 @@ func TestEveryCommandWorksWhenPasted(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 			continue
+		}
+		if defaultKey.MatchString(command.Text) {
+			t.Errorf("%s: this works only for some keys:\n%s", command.Alert, text)
 		}
 		switch command.Language {
 		case "promql":
@@ -83,13 +89,19 @@ func runSQL(t *testing.T, conn *pgx.Conn, statement string) error {
 // runShell runs a script. Nobody has the lock, so leader-exporter check must say so with its exit code.
 func runShell(t *testing.T, bin, script string) error {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", script)
-	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
-	out, _ := cmd.CombinedOutput()
-	if code := cmd.ProcessState.ExitCode(); code != 1 || !strings.Contains(string(out), "unheld") {
+	if out, code := shell(t, bin, script); code != 1 || !strings.Contains(out, "unheld") {
 		return fmt.Errorf("exit code %d, want 1 for unheld\n%s", code, out)
 	}
 	return nil
+}
+
+// shell returns the output and the exit code of a script.
+func shell(t *testing.T, bin, script string) (string, int) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", script)
+	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+	out, _ := cmd.CombinedOutput()
+	return string(out), cmd.ProcessState.ExitCode()
 }
 
 // requireValid lets promtool parse each query, as the expression of a rule.
@@ -119,7 +131,7 @@ func TestRunbookQuotesTheAlert(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := regexp.MustCompile(`(?m)^\| (?:… )?(.*?)(?: …|: 0)? \| \[.*\]\(#.*\) \|$`)
+	row := regexp.MustCompile(`(?m)^\| (?:… )?(.*?)(?: …|: 0)? \|[^|]*\| \[.*\]\(#.*\) \|$`)
 	quotes := row.FindAllStringSubmatch(string(text), -1)
 	if len(quotes) == 0 {
 		t.Error("no row quotes the alert")

@@ -123,7 +123,7 @@ func sharedLock() scenario {
 			d.restart(t, nil, d.Replicas...)
 		},
 		heal: func(t *testing.T, d *testDeployment) {
-			d.consult(t, "BackgroundLeaderMissing", "SELECT objid", "| billing")
+			d.consult(t, "BackgroundLeaderMissing", "state_change, query", "| billing")
 			own := d.DSN
 			d.DSN = d.createDatabase(t, "billing")
 			d.restart(t, nil, neighbour)

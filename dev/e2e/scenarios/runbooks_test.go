@@ -56,6 +56,7 @@ func (d *testDeployment) fill(t *testing.T, c runbook.Command) string {
 	text, err := c.Fill(map[string]string{
 		"YOUR-CONNECTION-STRING": connection, "YOUR-DEPLOYMENT": d.Name, "YOUR-JOB": "leader-exporter",
 		"YOUR-LOOP": "actions-timeout", "YOUR-PID": "0", "YOUR-ROLE": d.watcher(), "YOUR-TRANSACTION": d.Name,
+		"YOUR-ELECTION": "background-leader", "YOUR-KEY": "1886156915/1",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -164,7 +165,7 @@ func (d *testDeployment) runEverything(t *testing.T) {
 			for _, selector := range series.FindAllString(d.fill(t, c), -1) {
 				d.awaitAnswer(t, selector) // the names of metrics and labels are right
 			}
-		case strings.HasPrefix(c.Text, "SELECT objid"), c.Language == "sh":
+		case strings.Contains(c.Text, "state_change, query"), c.Language == "sh":
 			want = leader
 		case strings.Contains(c.Text, "pg_terminate_backend(pid)"):
 			want = "pg_terminate_backend | t"

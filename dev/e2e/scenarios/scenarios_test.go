@@ -94,7 +94,7 @@ func leaderScenarios() []scenario {
 			}},
 			inject: func(t *testing.T, d *testDeployment) { demotest.StealLock(t, d.DSN) },
 			heal: func(t *testing.T, d *testDeployment) {
-				d.consult(t, "BackgroundLeaderMissing", "SELECT objid", "| psql")
+				d.consult(t, "BackgroundLeaderMissing", "state_change, query", "| psql")
 				d.consult(t, "BackgroundLeaderMissing", "pg_terminate_backend(pid)", "| t")
 			},
 		},
