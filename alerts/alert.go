@@ -17,6 +17,7 @@ import (
 //	$labelNames  the names of these labels
 //	$unlabelled  a sentence that says so if one of these labels is missing
 //	$holder      a sentence that names the session that has the lock, if the exporter knows it
+//	$databases   the same for each database that has lost its leader, with its name, if the exporter watches several
 //	$waiting     a sentence that names the replica that waits for a transaction of an earlier leader, if one does
 //	$failure     a sentence that says why the exporter cannot ask the database, if it cannot
 //	$(F)         the value of the formula F; $seconds(F) is the same in seconds
@@ -99,6 +100,7 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 			strings.Join(p.GroupBy, " or ")+", so they may belong to different installations: add it to the scrape.{{ end }}",
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
 		"$holder", holderSentence(a, p),
+		"$databases", databaseSentences(a, p, fill),
 		"$waiting", waitingSentence(p),
 		"$failure", failureSentence(a, p),
 		"$selector", p.Selector,

@@ -56,6 +56,19 @@ groups:
               unless on (deployment, election)
                 changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[4m]) > 0
             )
+            # Or no replica is scraped, and one database has lost its leader, whatever the others do.
+            or (
+              max by (deployment, election, datname) (
+                leader_lock_led{lock="background-leader"}
+                # A server that does not answer counts as having no leader. After a failed scrape, the last value counts.
+                or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
+                  and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 0
+                or last_over_time(leader_lock_led{lock="background-leader"}[2m10s])
+                  unless on (deployment, instance, target) leader_lock_up
+              ) == 0
+              and on (deployment, election, datname) last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) > 0
+              unless on (deployment, election) plexsphere_background_leader
+            )
           )
           # Not during planned downtime, or for 2m after it.
           unless on (deployment) max_over_time(background_leader_planned_downtime[2m:15s]) == 1
@@ -69,8 +82,14 @@ groups:
             {{- else -}}
             For at least 2m, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has led. Replicas that Prometheus scrapes: {{ $value }}.
             {{- end }}
+            {{- with printf `max by (datname) ( leader_lock_led{lock="background-leader",deployment=%[1]q,election=%[2]q} or 0 * last_over_time(leader_lock_terms_total{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]) and on (instance, target) last_over_time(leader_lock_up{deployment=%[1]q}[2m10s]) == 0 or last_over_time(leader_lock_led{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]) unless on (instance, target) leader_lock_up{deployment=%[1]q} ) == 0 and on (datname) last_over_time(leader_lock_terms_total{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]) > 0 and on () count(group by (datname) (last_over_time(leader_lock_terms_total{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]))) > 1` (or $labels.deployment "") (or $labels.election "") | query | sortByLabel `datname` }}
+              {{- range $i, $_ := . }}{{ if lt $i 10 }} Database {{ label `datname` . }} has lost its leader.
+                {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,datname=%[3]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,datname=%[3]q} == 0` (or $labels.deployment "") (or $labels.election "") (label `datname` .) | query }}
+                  {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
+              {{- else if eq $i 10 }} More databases have lost theirs.{{ end }}{{ end }}
+            {{- else }}
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q} == 0` (or $labels.deployment "") (or $labels.election "") | query }}
-              {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
+              {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}{{ end }}
             {{- with printf `plexsphere_background_leader_waiting{deployment=%[1]q,election=%[2]q} == 1` (or $labels.deployment "") (or $labels.election "") | query }}
               {{- with first . }} {{ label `instance` . }} has the lock, but waits for a transaction of an earlier leader.{{ end }}{{ end }}
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q} == 0)` (or $labels.deployment "") | query }}

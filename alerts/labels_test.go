@@ -1,6 +1,7 @@
 package alerts_test
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -45,4 +46,37 @@ tests:
         exp_samples: [{labels: '{` + labels + `}', value: 1}]
 `
 	runTests(t, mustRules(t, alerts.Params{GroupBy: []string{"ago", "election", "handover", "kind", "witness"}}), tests)
+}
+
+// The query that names a database must not find one of another namespace, or one that the selector leaves out.
+func TestPageNamesTheDatabaseWithOtherLabels(t *testing.T) {
+	t.Parallel()
+	tests := "rule_files: [" + shipped + "]\ntests:\n  - interval: 1m\n    input_series:\n"
+	for labels, led := range map[string]string{
+		`namespace="a", env="prod", datname="shop"`:     "1",
+		`namespace="a", env="prod", datname="accounts"`: "0",
+		`namespace="a", env="test", datname="accounts"`: "1",
+		`namespace="a", env="test", datname="orders"`:   "0",
+		`namespace="b", env="prod", datname="accounts"`: "1",
+	} {
+		for metric, value := range map[string]string{"terms_total": "1", "up": "1", "led": led, "held": led} {
+			tests += fmt.Sprintf("      - {series: 'leader_lock_%s{%s, lock=\"other\"}', values: %sx3}\n",
+				metric, labels, value)
+		}
+	}
+	tests += `
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BackgroundLeaderMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: a}
+            exp_annotations:
+              summary: No replica leads the background work of namespace a.
+              description: 'For at least 2m, no replica of namespace a has led. Replicas that Prometheus scrapes: 0.
+                Database accounts has lost its leader. The lock is free.'
+              runbook_url: https://wiki.example.org/BackgroundLeaderMissing.md
+`
+	runTests(t, mustRules(t, alerts.Params{
+		GroupBy: []string{"namespace"}, Selector: `env="prod"`, Lock: "other", RunbookBaseURL: "https://wiki.example.org",
+	}), tests)
 }

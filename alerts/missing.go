@@ -37,6 +37,20 @@ const unled = `
 	  and leader_lock_led{lock="background-leader"} == 1
 	)`
 
+// lostLeader has the value 0 for each database that has had a leader and has none now. Databases of one name count as
+// one, because an old primary keeps its copy. A standby and a dropped database have no leader_lock_led. Their last
+// value must not count, or it would outlast the alert's wait.
+const lostLeader = `
+	max by (deployment, election, datname) (
+	  leader_lock_led{lock="background-leader"}
+	  # A server that does not answer counts as having no leader. After a failed scrape, the last value counts.
+	  or 0 * last_over_time(` + terms + `[$recent])
+	    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 0
+	  or last_over_time(leader_lock_led{lock="background-leader"}[$recent])
+	    unless on (deployment, instance, target) leader_lock_up
+	) == 0
+	and on (deployment, election, datname) last_over_time(` + terms + `[$recent]) > 0`
+
 // crashing has the value -1 for each election whose leaders do not survive. It is also true while the first leader
 // after a long outage is young, so a crash between two outages does not end the page.
 func crashing() string {
@@ -69,7 +83,10 @@ func missing() alert {
 		comment:  "Nobody leads, or no leader lasts. A takeover needs at most 5 check intervals, and a scrape to show it.",
 		expr: "max by (deployment, election) (" + indent(unled+`
 			# Or leaders keep crashing: none has lasted `+survival.text()+` within the last $window. The value is -1.
-			or (`+indent(crashing())+")") + `)
+			or (`+indent(crashing())+`)
+			# Or no replica is scraped, and one database has lost its leader, whatever the others do.
+			or (`+indent(lostLeader+`
+			unless on (deployment, election) plexsphere_background_leader`)+")") + `)
 			# Not during planned downtime, or for $wait after it.
 			unless on (deployment) max_over_time(background_leader_planned_downtime[$wait:$step]) == 1`,
 		window:  "max(48 CI, 4 S)",
@@ -80,6 +97,6 @@ func missing() alert {
 			"or the leader is new after an outage.\n" +
 			"{{- else -}}\n" +
 			"For at least $wait, no replica of $election has led. Replicas that Prometheus scrapes: {{ $value }}.\n" +
-			"{{- end }}$holder$waiting$failure",
+			"{{- end }}$databases$waiting$failure",
 	}
 }

@@ -16,12 +16,42 @@ func holderSentence(a alert, p Params) string {
 	if strings.Contains(a.expr, "target, datname") {
 		labels = append(labels, "target", "datname")
 	}
-	info := series(p, "leader_lock_holder_info", []string{fmt.Sprintf("lock=%q", p.Lock)}, labels)
-	held := series(p, "leader_lock_held", []string{fmt.Sprintf("lock=%q", p.Lock)}, labels)
-	return withResult(p, info+" or "+held+" == 0", labels,
-		"{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}"+
-			"{{ with label `usename` . }}, user {{ . }}{{ end }}"+
-			"{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}")
+	return withResult(p, holderQuery(p, labels), labels, holderText)
+}
+
+func holderQuery(p Params, labels []string) string {
+	return lockSeries(p, "leader_lock_holder_info", labels) + " or " + lockSeries(p, "leader_lock_held", labels) + " == 0"
+}
+
+const holderText = "{{ if value . }} The lock is held by " +
+	"{{ or (label `application_name` .) `a session without a name` }}" +
+	"{{ with label `usename` . }}, user {{ . }}{{ end }}" +
+	"{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}"
+
+// databaseSentences names up to ten databases that have lost their leader, each with the state of its lock. If there is
+// none, or the exporter watches only one database, it is the [holderSentence].
+func databaseSentences(a alert, p Params, fill func(string) string) string {
+	if p.Format == FormatGrafana {
+		return ""
+	}
+	labels := p.electionLabels()
+	// The selectors admit only the alert's election, so the query need not match by its labels.
+	lost := strings.Join(strings.Fields(withoutComments(lostLeader)), " ") +
+		" and on () count(group by (datname) (last_over_time(" + terms + "[$recent]))) > 1"
+	lost = strings.NewReplacer("deployment, election, ", "", "deployment, ", "", "$recent", fill(recent.text())).
+		Replace(lost)
+	lost = scraped.ReplaceAllStringFunc(lost, func(s string) string {
+		if name, _, isOfLock := strings.Cut(s, "{"); isOfLock {
+			return lockSeries(p, name, labels)
+		}
+		return series(p, s, nil, p.GroupBy)
+	})
+	holder := printf(holderQuery(p, append(labels, "datname")), labels) + " (label `datname` .)"
+	return "\n{{- with " + printf(lost, labels) + " | query | sortByLabel `datname` }}" +
+		"\n  {{- range $i, $_ := . }}{{ if lt $i 10 }} Database {{ label `datname` . }} has lost its leader." +
+		"\n    {{- with " + holder + " | query }}\n      {{- with first . }}" + holderText + "{{ end }}{{ end }}" +
+		"\n  {{- else if eq $i 10 }} More databases have lost theirs.{{ end }}{{ end }}" +
+		"\n{{- else }}" + holderSentence(a, p) + "{{ end }}"
 }
 
 // waitingSentence names the replica that waits for a transaction of an earlier leader.
@@ -41,6 +71,11 @@ func failureSentence(a alert, p Params) string {
 	up := series(p, "leader_lock_up", nil, labels)
 	return withResult(p, "topk(1, increase("+failures+"[5m]) > 0 and on (target) "+up+" == 0)", labels,
 		" The exporter cannot ask the database (reason: {{ label `reason` . }}).")
+}
+
+// lockSeries is [series] for a metric of the lock.
+func lockSeries(p Params, name string, labels []string) string {
+	return series(p, name, []string{fmt.Sprintf("lock=%q", p.Lock)}, labels)
 }
 
 // series returns a selector with the matchers, the Params.Selector, and a matcher for each label of the alert. The
@@ -64,10 +99,14 @@ func withResult(p Params, query string, labels []string, text string) string {
 	if p.Format == FormatGrafana {
 		return ""
 	}
+	return "\n{{- with " + printf(query, labels) + " | query }}\n  {{- with first . }}" + text + "{{ end }}{{ end }}"
+}
+
+// printf returns the command of a template that puts the values of the alert's labels into the query.
+func printf(query string, labels []string) string {
 	values := ""
 	for _, label := range labels {
 		values += ` (or $labels.` + label + ` "")` // in old versions of vmalert, a missing label is nil
 	}
-	return "\n{{- with printf `" + query + "`" + values + " | query }}\n  {{- with first . }}" + text +
-		"{{ end }}{{ end }}"
+	return "printf `" + query + "`" + values
 }

@@ -41,7 +41,8 @@ type world struct {
 	replicas           []replica
 	replicasAre        release
 	exporterIs         release
-	exporterLives      span // zero means always
+	exporterLives      span       // zero means always
+	exporters          []exporter // these watch several databases
 	databaseDown       span
 	stranger           span // psql has the lock
 	planned            span
@@ -220,6 +221,11 @@ func (w *world) record(all recording, deployment string, end int, random *rand.R
 	var x watcher
 	target("exporter", "x", w.scrapeLock, func(now int) { w.poll(&x, now) },
 		func(now int, e exportFunc) { w.exportLock(&x, now, e) })
+	for _, e := range w.exporters {
+		watchers := make([]watcher, len(e.databases))
+		target("exporter", e.instance, w.scrapeLock, func(now int) { e.poll(watchers, now) },
+			func(now int, export exportFunc) { e.export(watchers, now, export) })
+	}
 	for now := 0; now < end && w.planned != (span{}); now += minute {
 		all.set(fmt.Sprintf(`background_leader_planned_downtime{deployment=%q}`, deployment), now, one(w.planned.has(now)))
 	}

@@ -1,0 +1,157 @@
+//go:build long
+
+package alerts_test
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// database is one of several that an exporter watches. Its world says who leads in it.
+type database struct {
+	world
+	target, name string
+	dropped      span // the configuration names it, so its counters stay
+	unlisted     span // the same with ["*"], which forgets it
+	standby      span
+}
+
+// exporter is a process that watches several databases.
+type exporter struct {
+	instance  string
+	databases []database
+	away      span // scrapes fail
+	restarts  int  // unless it is 0
+}
+
+func (e exporter) poll(watchers []watcher, now int) {
+	if now == e.restarts {
+		clear(watchers)
+	}
+	for i, d := range e.databases {
+		d.poll(&watchers[i], now)
+	}
+}
+
+func (e exporter) export(watchers []watcher, now int, export exportFunc) {
+	for i, d := range e.databases {
+		if e.away.has(now) || d.unlisted.has(now) {
+			continue
+		}
+		rename := strings.NewReplacer("main", cmp.Or(d.target, "main"), "app", d.name)
+		d.readings = func(int) bool { return !d.dropped.has(now) && !d.standby.has(now) }
+		d.ofLock = func(_ int, export exportFunc) {
+			if !d.databaseDown.has(now) {
+				export("leader_lock_database_in_recovery", ofTarget, one(d.standby.has(now)))
+			}
+		}
+		d.exportLock(&watchers[i], now, func(name, labels string, value int) { export(name, rename.Replace(labels), value) })
+	}
+}
+
+// watching returns a deployment of which Prometheus scrapes only an exporter.
+func watching(databases ...database) world {
+	return world{exporterIs: unscraped, exporters: []exporter{{instance: "x", databases: databases}}}
+}
+
+// ledDuring returns a database with one leader for each term.
+func ledDuring(target, name string, terms ...span) database {
+	return database{target: target, name: name, world: world{replicas: []replica{{terms: terms}}}}
+}
+
+// replaced returns a database whose leader changes five times, every 45 seconds.
+func replaced(name string, from int) database {
+	terms := []span{{0, from}}
+	for now := from; now < from+4*45; now += 45 {
+		terms = append(terms, span{now + 2, now + 45})
+	}
+	return ledDuring("", name, append(terms, span{from + 4*45 + 2, forever})...)
+}
+
+func lostLeaders(interval int) []story {
+	shop, accounts := ledDuring("", "shop", span{0, forever}), ledDuring("", "accounts", span{0, begins})
+	elsewhere := ledDuring("other", "accounts", span{0, begins})
+	down, demoted := elsewhere, elsewhere
+	down.databaseDown, demoted.standby = span{begins, forever}, span{begins, forever}
+	twice, failing, restarted := watching(shop, accounts), watching(shop, accounts), watching(shop, accounts)
+	twice.exporters = append(twice.exporters, exporter{instance: "y", databases: []database{shop, accounts}})
+	twice.exporters[0].restarts = 10 * minute
+	failing.exporters[0].away = span{10 * minute, 10*minute + interval}
+	restarted.exporters[0].restarts = 11 * minute
+
+	page := lasts(missing, interval+2*minute+15)
+	return []story{
+		{name: "two databases of one target", world: watching(shop, accounts), must: page},
+		{name: "two targets", world: watching(shop, elsewhere), must: page},
+		{name: "all databases", world: watching(ledDuring("", "postgres"), shop, accounts), must: page},
+		{name: "one of two servers is down", world: watching(shop, down), must: page},
+		{name: "no leader after a failover", world: watching(shop, demoted, ledDuring("", "accounts")), must: page},
+		{name: "one of two exporters restarts", world: twice, must: page},
+		{name: "a scrape fails", world: failing, must: page},
+		{name: "a rollout in the other database", world: watching(replaced("shop", 8*minute), accounts), must: page},
+		{
+			name: "the only exporter restarts and forgets", world: restarted,
+			must: map[string]span{missing: {page[missing][0], 11 * minute}}, over: 13 * minute,
+		},
+		{
+			name: "the leader returns", world: watching(shop, ledDuring("", "accounts", span{0, begins}, span{600, forever})),
+			must: map[string]span{missing: {page[missing][0], 600}}, over: 12 * minute,
+		},
+	}
+}
+
+func healthyDatabases() []story {
+	shop, accounts := ledDuring("", "shop", span{0, forever}), ledDuring("", "accounts", span{0, forever})
+	retired, old := ledDuring("", "accounts", span{0, begins}), ledDuring("old", "accounts", span{0, begins})
+	promoted := ledDuring("", "accounts", span{begins + 30, forever})
+	promoted.standby = span{0, begins + 20}
+	dropped, unlisted, demoted, down := retired, retired, old, old
+	dropped.dropped, unlisted.unlisted = span{begins + minute, forever}, span{begins + minute, forever}
+	demoted.standby, down.databaseDown = span{begins + minute, forever}, span{begins, forever}
+
+	restarted, moved, halfBlind := watching(shop, accounts), watching(shop, accounts), watching(shop, accounts)
+	restarted.exporters[0].restarts, restarted.exporters[0].away = begins, span{begins - 20, begins}
+	moved.exporters[0].away = span{begins, forever}
+	moved.exporters = append(moved.exporters,
+		exporter{instance: "y", databases: []database{shop, accounts}, away: span{0, begins}, restarts: begins})
+	halfBlind.exporters = append(halfBlind.exporters, exporter{instance: "y", databases: []database{down}})
+	scraped, rolling := watching(shop, retired), watching(replaced("shop", 8*minute), retired)
+	scraped.replicas = steady(forever).replicas
+	for i, term := range replaced("shop", 8*minute).replicas[0].terms {
+		rolling.replicas = append(rolling.replicas,
+			replica{instance: fmt.Sprint(i), lives: span{0, term[1]}, terms: []span{term}})
+	}
+	return []story{
+		{name: "never had a leader", world: watching(shop, ledDuring("", "postgres"), ledDuring("other", "accounts"))},
+		{name: "dropped", world: watching(shop, dropped)},
+		{name: "dropped from all databases", world: watching(shop, unlisted)},
+		{name: "a standby", world: watching(shop, demoted)},
+		{name: "an old primary", world: watching(shop, old, promoted)},
+		{name: "an old primary that is down", world: watching(shop, down, promoted)},
+		{name: "a scraped replica leads", world: scraped},
+		{name: "a rollout of scraped replicas", world: rolling},
+		{name: "a rollout", world: watching(shop, replaced("accounts", begins))},
+		{name: "the exporter restarts", world: restarted},
+		{name: "the exporter is replaced", world: moved},
+		{name: "one of two exporters cannot connect", world: halfBlind},
+	}
+}
+
+func TestLongEachDatabaseThatHasLostItsLeaderPages(t *testing.T) {
+	t.Parallel()
+	for _, interval := range []int{15, 60} {
+		t.Run(fmt.Sprint(interval, "s"), func(t *testing.T) {
+			t.Parallel()
+			var stories []story
+			for round := range rounds(1, 3) {
+				for _, s := range append(lostLeaders(interval), healthyDatabases()...) {
+					s.name, s.scrape = fmt.Sprint(s.name, " ", round), interval
+					stories = append(stories, s)
+				}
+			}
+			ruler{evaluation: 15, only: pages}.tell(t, 15*minute, stories)
+		})
+	}
+}
