@@ -1,6 +1,9 @@
 package dashboards_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // Queries of the fleet dashboard.
 const (
@@ -33,9 +36,6 @@ func TestFleetCountsFaultsAndListsThemFirst(t *testing.T) {
 		name: "two leaders", input: []series{claim("a", "1x60"), claim("b", "1x60")},
 		want: map[string][]sample{fleetColumn + "Order": inRow(0)},
 	}, scenario{
-		name: "only an exporter", input: []series{held("1x60"), lockSeries("leader_lock_terms_total", "1x60")},
-		want: map[string][]sample{fleetColumn + "Order": inRow(1)},
-	}, scenario{
 		name: "gone for 15 minutes", input: gone, timeRange: "5m",
 		want: map[string][]sample{allDeployments: total(1), notScraped: total(1), fleetColumn + "Order": inRow(0)},
 	}, scenario{
@@ -45,6 +45,63 @@ func TestFleetCountsFaultsAndListsThemFirst(t *testing.T) {
 		name: "a renamed election", input: []series{claim("a", "1x60"), claimIn("old", "a", "1x44 stale")},
 		want: map[string][]sample{notScraped: total(0), fleetColumn + "Order": inRow(2)},
 	})
+}
+
+// database returns what an exporter reports about a database of a primary. Without a value for led, it is unknown.
+func database(target, name string, terms int, led string) []series {
+	server := fmt.Sprintf(`deployment="demo",instance="x",target=%q`, target)
+	lock := fmt.Sprintf(`{%s,datname=%q,lock="background-leader"}`, server, name)
+	all := []series{{"leader_lock_terms_total" + lock, fmt.Sprint(terms, "x60")}}
+	if led == "" {
+		return append(all, series{"leader_lock_up{" + server + "}", "0x60"})
+	}
+	return append(all, series{"leader_lock_led" + lock, led + "x60"}, series{"leader_lock_held" + lock, led + "x60"},
+		series{"leader_lock_up{" + server + "}", "1x60"}, series{"leader_lock_database_in_recovery{" + server + "}", "0x60"})
+}
+
+func TestExporterAloneAnswersForEachDatabase(t *testing.T) {
+	t.Parallel()
+	const leadersNow, timeline = "deployment.json: Leaders now: A", "deployment.json: Who holds the lock: A"
+	beside := func(more ...series) []series { return append(database("t", "shop", 1, "1"), more...) }
+	healthy := map[string][]sample{
+		withOneLeader: total(1), withoutLeader: total(0), notScraped: total(0), leadersNow: ofDemo(1),
+		fleetColumn + "Lock": inRow(1), fleetColumn + "Exporter": ofDemo(1), fleetColumn + "Order": inRow(2),
+	}
+	runScenarios(t,
+		scenario{name: "one database", input: beside(), want: healthy},
+		scenario{name: "two databases", input: beside(database("u", "accounts", 1, "1")...), want: healthy},
+		scenario{name: "one never had a leader", input: beside(database("u", "postgres", 0, "0")...), want: healthy},
+		scenario{name: "an old primary", input: beside(database("u", "shop", 1, "0")...), want: healthy},
+		scenario{
+			name: "a scraped replica leads", want: healthy,
+			input: beside(append(database("u", "accounts", 1, "0"), claim("a", "1x60"))...),
+		},
+		scenario{
+			name: "one has lost its leader", input: beside(database("u", "accounts", 1, "0")...),
+			want: map[string][]sample{
+				withOneLeader: total(0), withoutLeader: total(1), notScraped: total(0), leadersNow: ofDemo(0),
+				fleetColumn + "Lock": inRow(0), fleetColumn + "Order": inRow(0), timeline: inRow(0, `holder="nobody"`),
+				"deployment.json: Leaders and lock holders: F": ofDemo(0),
+			},
+		},
+		scenario{
+			name: "one of two servers is down", input: beside(database("u", "accounts", 1, "")...),
+			want: map[string][]sample{
+				withOneLeader: total(0), leadersNow: nil, fleetColumn + "Lock": nil, fleetColumn + "Exporter": ofDemo(0),
+				fleetColumn + "Order": inRow(1), timeline: inRow(1, `holder="unknown"`),
+			},
+		},
+		scenario{
+			name: "the only server is down", input: database("t", "shop", 1, ""),
+			want: map[string][]sample{withOneLeader: total(0), notScraped: total(1), leadersNow: nil},
+		},
+		scenario{
+			name: "the replicas have vanished", input: beside(claim("a", "1x44 stale")),
+			want: map[string][]sample{
+				withOneLeader: total(0), notScraped: total(1), leadersNow: nil, fleetColumn + "Order": inRow(0),
+			},
+		},
+	)
 }
 
 // The outage lasts from minute 51 to 54, so no step falls into it.

@@ -65,6 +65,7 @@ type variable struct {
 	Name       string `json:"name"`
 	Type       string `json:"type"`
 	Query      string `json:"query"`
+	Regex      string `json:"regex"`
 	Multi      bool   `json:"multi"`
 	IncludeAll bool   `json:"includeAll"`
 	Current    struct {

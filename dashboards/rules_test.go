@@ -114,6 +114,17 @@ func TestVariablesAreMatchedAsRegularExpressions(t *testing.T) {
 	}
 }
 
+// Google's managed Prometheus refuses a pattern for the name of a metric.
+func TestEachSelectorNamesItsMetric(t *testing.T) {
+	for _, name := range files() {
+		walk(t, name, func(path string, object map[string]any) {
+			if query := fmt.Sprint(object["expr"], object["query"]); strings.Contains(query, "__name__") {
+				t.Errorf("%s: %s", path, query)
+			}
+		})
+	}
+}
+
 // Every selector matches the deployment, and for metrics of a lock also the lock. Otherwise a panel would show data of
 // others.
 func TestSelectorsMatchDeploymentAndLock(t *testing.T) {

@@ -143,8 +143,8 @@ func (d *demo) requireAnswers(t *testing.T, from, to time.Time) {
 				continue
 			}
 			for _, all := range []string{"demo", ".*"} {
-				if got := d.prometheus.values(t, interpolate(v.Query, variablesFor(all, from, to, time.Second)), from,
-					to); !slices.Equal(got, []string{want}) {
+				if got := d.prometheus.values(t, interpolate(v.Query, variablesFor(all, from, to, time.Second)), v.Regex,
+					from, to); !slices.Equal(got, []string{want}) {
 					t.Errorf("%s: the variable %s offers %q", b.file, v.Name, got)
 				}
 			}

@@ -27,9 +27,9 @@ func leaderName() string {
 		answer("several leaders", "0 * ("+claims()+" > 1)"),
 		answer("leader without the lock", withoutTheLock()),
 		answer("no leader", withoutLeader()),
+		answer("no replica is scraped", "0 * ("+vanished()+")"),
 		answerFrom("holder", holderName()),
 		answerFrom("replica", replicas()+" == 1"),
-		answer("no replica is scraped", "0 * ("+vanished()+")"),
 		answer(unknown, "-group by (deployment, election) ("+lockSelector("leader_lock_terms_total")+")"),
 	)))
 }

@@ -30,7 +30,8 @@ func unhealthyPanel() *dashboard.PanelBuilder {
 			instantQuery("leader without the lock", deployments(withoutTheLock())),
 		},
 		description: "All numbers are 0 in normal operation. During a handover, a deployment has no leader for a few check " +
-			"intervals.",
+			"intervals. \"No replica is scraped\" counts deployments whose replicas have vanished, and those that have " +
+			"neither scraped replicas nor an exporter that reaches a primary.",
 	}.stat()
 }
 
@@ -60,8 +61,9 @@ func fleetPanel() *dashboard.PanelBuilder {
 		column{title: "Holder", hidden: true, query: currentHolder()}, // for the label holder
 		column{
 			title: "Leader since",
-			query: "1000 * " + maxByElection(ifLeading(lockSelector("leader_lock_term_start_timestamp_seconds"))),
-			unit:  units.DateTimeFromNow, width: 130,
+			query: "1000 * " +
+				maxByElection(worstDatabases(ifLeading(lockSelector("leader_lock_term_start_timestamp_seconds")))),
+			unit: units.DateTimeFromNow, width: 130,
 		},
 		column{title: "Order", hidden: true, sorts: true, query: rowOrder()},
 	).OverrideByName("Deployment", linkToDeployment())

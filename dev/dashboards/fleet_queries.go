@@ -13,19 +13,28 @@ func deployments(fault string) string {
 
 // leaderlessDeployments leaves out elections with more claims than holders, which count as other faults.
 func leaderlessDeployments() string {
-	return deployments(fmt.Sprintf("%s\nunless %s\n  > %s", withoutLeader(), claims(), lockHeld()))
+	return deployments(fmt.Sprintf("%s\nunless %s\n  > %s", withoutLeader(), claims(), lockHeld())) +
+		fmt.Sprintf("\nor 0 * count(%s)", lockSelector("leader_lock_held"))
 }
 
-// healthyDeployments is the number of deployments in which each election has one leader.
+// healthyDeployments is the number of deployments in which each election is known to have one leader.
 func healthyDeployments() string {
-	return fmt.Sprintf("sum(min by (deployment) (\n%s\nor %s == bool 1\n))", noHolderLeads(), claims())
+	return fmt.Sprintf("sum(min by (deployment) (\n%s\nor %s == bool 1\nor 0 * %s\n))", noHolderLeads(), leaderCount(),
+		maxByElection(lockSelector("leader_lock_terms_total")))
 }
 
 func allDeployments() string { return fmt.Sprintf("count(%s)", knownDeployments()) }
 
-// unscrapedDeployments is the number of known deployments whose replicas are not scraped.
+// unscrapedDeployments is the number of known deployments whose replicas are not scraped. It leaves out those that had
+// no scraped replicas lately either, while their exporter reaches a primary.
 func unscrapedDeployments() string {
-	return fmt.Sprintf("count(%s) or 0 * count(%s)", unscraped(), selector("plexsphere_background_leader"))
+	return fmt.Sprintf(`count(%s
+unless on (deployment) (
+  %s == 0
+  unless on (deployment) %s
+))
+or 0 * %s`, unscraped(), selector("leader_lock_database_in_recovery"), recently("plexsphere_background_leader"),
+		allDeployments())
 }
 
 // unscraped has a value for each known deployment whose replicas are not scraped.
@@ -54,7 +63,7 @@ func vanished() string {
 func rowOrder() string {
 	return fmt.Sprintf(`# 0: not exactly one leader
 %[1]s
-or 0 * (%[2]s != 1)
+or 0 * (%[11]s != 1)
 or 0 * (%[3]s)
 # 1: another fault
 or %[2]s and on (deployment) (
@@ -67,6 +76,6 @@ or (%[10]s)
 or 2 * %[2]s
 # 1: unknown
 or group by (deployment, election) (%[8]s or last_over_time(%[9]s[$__range]))`,
-		noHolderLeads(), claims(), vanished(), firingAlerts(), serverUp(), lateness(), grace,
-		lockSelector("leader_lock_held"), lockSelector("leader_lock_terms_total"), failures())
+		noHolderLeads(), leaderCount(), vanished(), firingAlerts(), serverUp(), lateness(), grace,
+		lockSelector("leader_lock_held"), lockSelector("leader_lock_terms_total"), failures(), claims())
 }

@@ -54,10 +54,11 @@ func currentHolder() string {
 
 // holderInStep is like currentHolder, but a fault since the previous point of the timeline replaces the name.
 func holderInStep() string {
+	lowest := func(metric string) string { return maxByElection(worstDatabases(lowestInStep(lockSelector(metric)))) }
 	return firstOf(
 		called(severalSessions, maxByElection(highestInStep(lockSelector("leader_lock_holders")))+" > 1"),
-		called(nobody, maxByElection(lowestInStep(lockSelector("leader_lock_held")))+" == 0"),
-		called(notLeading, maxByElection(lowestInStep(lockSelector("leader_lock_led")))+" == 0"),
+		called(nobody, lowest("leader_lock_held")+" == 0"),
+		called(notLeading, lowest("leader_lock_led")+" == 0"),
 		holderName(),
 		unknownHolder(),
 	)
@@ -72,7 +73,7 @@ func called(holder, expr string) string {
 
 func holderName() string {
 	return named(fmt.Sprintf("max by (deployment, election, application_name) (%s)",
-		lockSelector("leader_lock_holder_info")))
+		worstDatabases(lockSelector("leader_lock_holder_info"))))
 }
 
 // unknownHolder fills the time in which the exporter does not answer.

@@ -14,8 +14,8 @@ func leadersPanel() *dashboard.PanelBuilder {
 		title: "Leaders now", unit: units.NoUnit, states: leaders(),
 		queries: []query{instantQuery("{{deployment}} {{election}}", leaderState())},
 		description: "How many replicas claim to lead: 1 in normal operation. The panel also shows if the claims " +
-			"contradict the lock. It can be red for a few check intervals during a handover. \"Unknown\" means that " +
-			"Prometheus scrapes no replica.",
+			"contradict the lock. It can be red for a few check intervals during a handover. If Prometheus scrapes " +
+			"only the exporter, a holder that leads counts as one leader, and a second one goes unnoticed.",
 	}.stat()
 }
 
@@ -46,8 +46,8 @@ func termPanel() *dashboard.PanelBuilder {
 			{"lock", "", 0},
 		},
 		column{title: "Since", query: term(", client_addr"), unit: units.DatetimeISO, width: 170},
-		column{title: "Waiting", query: perLock("leader_lock_waiters"), width: 80},
-		column{title: "Leads", query: verdict(), states: leadsState(), sorts: true, width: 85},
+		column{title: "Waiting", query: usedDatabases(perLock("leader_lock_waiters")), width: 80},
+		column{title: "Leads", query: usedDatabases(verdict()), states: leadsState(), sorts: true, width: 85},
 		column{
 			title: "Term age", query: perLock("leader_lock_term_age_seconds"), unit: units.Seconds, decimals: 1, width: 110,
 		},

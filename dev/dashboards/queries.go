@@ -83,16 +83,44 @@ func maxByElection(expr string) string {
 	return fmt.Sprintf("max by (deployment, election) (%s)", expr)
 }
 
-func lockHeld() string { return maxByElection(lockSelector("leader_lock_held")) }
+// worstDatabases keeps one database's leader from hiding that another has lost its own. While that is so, it drops the
+// series of the databases that have a leader. As in the alert BackgroundLeaderMissing, databases of one name count as
+// one, and a scraped replica that leads answers for all.
+func worstDatabases(expr string) string {
+	return fmt.Sprintf(`%[1]s
+unless on (%[2]s) (%[3]s == 1 and on (deployment, election) (
+  %[4]s > 0
+  unless on (%[2]s) %[3]s == 1
+  unless on (deployment, election) %[5]s == 1
+))`, expr, "deployment, election, datname", lockSelector("leader_lock_led"), lockSelector("leader_lock_terms_total"),
+		selector("plexsphere_background_leader"))
+}
 
-func serverUp() string { return fmt.Sprintf("max by (deployment) (%s)", selector("leader_lock_up")) }
+// usedDatabases drops the series of databases that never had a holder, if another one has a leader.
+func usedDatabases(expr string) string {
+	return fmt.Sprintf("%s\nunless on (%s) (%s == 0 and on (deployment, election) %s == 1)", expr, lockLabels,
+		perLock("leader_lock_terms_total"), lockSelector("leader_lock_led"))
+}
+
+func lockHeld() string { return maxByElection(worstDatabases(lockSelector("leader_lock_held"))) }
+
+// serverUp is 1 if each target answers one of its exporters.
+func serverUp() string {
+	return fmt.Sprintf("min by (deployment) (%s)", maxByTarget(selector("leader_lock_up")))
+}
 
 // verdict is 1 if the holder of a lock leads, else 0. Older exporters and sql_exporter only know whether it is held.
 func verdict() string {
 	return fmt.Sprintf("(%s or %s)", perLock("leader_lock_led"), perLock("leader_lock_held"))
 }
 
-func holderLeads() string { return maxByElection(verdict()) }
+func holderLeads() string { return maxByElection(worstDatabases(verdict())) }
+
+// leaderCount is the number of leaders. If Prometheus scrapes no replica, a holder that leads counts as the only one.
+// That does not hold for a deployment whose replicas have vanished.
+func leaderCount() string {
+	return fmt.Sprintf("(%s\nor %s\nunless on (deployment) (%s))", claims(), holderLeads(), vanished())
+}
 
 // ifLeading drops the series of locks whose holder does not lead.
 func ifLeading(expr string) string {
@@ -104,13 +132,13 @@ func holderState() string { return fmt.Sprintf("(2 * %s - %s)", holderLeads(), l
 
 // noHolderLeads is 0 for each election whose lock is free, or whose holder does not lead.
 func noHolderLeads() string {
-	return maxByElection(fmt.Sprintf("\n  %s\n  or on (deployment, election, target, datname) %s\n",
-		lockSelector("leader_lock_led"), lockSelector("leader_lock_held"))) + " == 0"
+	return maxByElection(worstDatabases(fmt.Sprintf("(%s\nor on (deployment, election, target, datname) %s)",
+		lockSelector("leader_lock_led"), lockSelector("leader_lock_held")))) + " == 0"
 }
 
 // leaderState is the number of leaders. Negative values mark contradictions: -1 means that a session holds the lock but
 // no replica claims to lead, -2 that one replica leads without the lock, and -3 that one claims to lead but the holder
-// does not. Without replicas, the exporter can tell that nobody leads, but not that only one does.
+// does not.
 func leaderState() string {
 	return fmt.Sprintf(`# Nobody leads: -2 per claim, -1 if held
 0 - sum by (deployment, election) (
@@ -119,7 +147,7 @@ func leaderState() string {
 ) >= -3 and %[3]s
 or (%[4]s == 0)
   - %[2]s
-or %[4]s`, claimsByReplica(), lockHeld(), noHolderLeads(), claims())
+or %[5]s`, claimsByReplica(), lockHeld(), noHolderLeads(), claims(), leaderCount())
 }
 
 // withoutTheLock is 0 for each election whose only leader does not have the lock.

@@ -12,19 +12,19 @@ func datasourceVariable() *dashboard.DatasourceVariableBuilder {
 		Description("The Prometheus that scrapes the replicas and the exporter.")
 }
 
-// labelValues returns a variable with the values of a label.
-func labelValues(variable, series string) *dashboard.QueryVariableBuilder {
-	query := "label_values(" + series + ", " + variable + ")"
-	return dashboard.NewQueryVariableBuilder(variable).Datasource(datasource()).
+func queryVariable(name, query string) *dashboard.QueryVariableBuilder {
+	return dashboard.NewQueryVariableBuilder(name).Datasource(datasource()).
 		Query(dashboard.StringOrMap{String: &query}).Definition(query).
 		Refresh(dashboard.VariableRefreshOnTimeRangeChanged).Sort(dashboard.VariableSortAlphabeticalCaseInsensitiveAsc)
 }
 
-// anySeries selects the series that identify a deployment, from its replicas or its exporter.
-const anySeries = `{__name__=~"plexsphere_background_leader|leader_lock_up"}`
-
+// deploymentVariable offers the deployments of replicas and of exporters. With label_values, that would take a pattern
+// for the metric's name, which Google's managed Prometheus refuses.
 func deploymentVariable() *dashboard.QueryVariableBuilder {
-	return labelValues("deployment", anySeries).Label("Deployment").Multi(false).IncludeAll(false).
+	const query = "query_result(count by (deployment) " +
+		"(last_over_time(plexsphere_background_leader[$__range]) or last_over_time(leader_lock_up[$__range])))"
+	return queryVariable("deployment", query).Regex(`/deployment="(.*)"/`).
+		Label("Deployment").Multi(false).IncludeAll(false).
 		Description("Value of the label deployment, on the metrics of the replicas and the exporter.")
 }
 
@@ -35,8 +35,8 @@ func deploymentsVariable() *dashboard.QueryVariableBuilder {
 
 func lockVariable() *dashboard.QueryVariableBuilder {
 	// No matcher: with the series endpoint, Grafana rewrites its quotes, which breaks escaped names.
-	return labelValues("lock", "leader_lock_terms_total").Label("Lock").Multi(false).IncludeAll(false).
-		Current(option(defaultLock, defaultLock)).
+	return queryVariable("lock", "label_values(leader_lock_terms_total, lock)").Label("Lock").
+		Multi(false).IncludeAll(false).Current(option(defaultLock, defaultLock)).
 		Description("Name of the leader lock in the exporter's configuration.")
 }
 

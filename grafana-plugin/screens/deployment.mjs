@@ -11,15 +11,20 @@ const within = ([begin, end], time) => begin <= time && time < end;
 /**
  * deployment returns what Prometheus scrapes. terms says when each replica claims to lead, and holders when each
  * session holds the lock. failures has the leader's failures in a row by loop, and jobs the exporter's verdict by job.
+ * replicasScraped limits when the replicas are scraped. beside is a second database, which is given in the same way.
  * By default, replica a leads, all is well, and the exporter reports no jobs.
  */
 export function deployment({ terms = { a: always, b: never, c: never }, holders = terms, ...rest } = {}) {
   const { labels, scraped = always, database = always, due = now + 60, failures = { invoices: 0 }, jobs } = rest;
+  const { replicasScraped = always, datname = 'app', beside } = rest;
   const metric = (name, more, value) =>
     series(name, { deployment: 'prod', ...labels, ...more }, (t) => (within(scraped, t) ? value(t) : undefined));
 
   const replicas = Object.entries(terms).flatMap(([instance, term]) => {
-    const own = (name, value, more) => metric(`plexsphere_background_${name}`, { instance, ...more }, value);
+    const own = (name, value, more) =>
+      metric(`plexsphere_background_${name}`, { instance, ...more }, (t) =>
+        within(replicasScraped, t) ? value(t) : undefined
+      );
     const lastTerm = (name, value) => own(name, (t) => (t >= term[0] ? value(t) : undefined), { ago: 0 });
     return [
       own('leader', (t) => within(term, t)),
@@ -36,13 +41,13 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
     ];
   });
 
-  const target = { instance: 'exporter', target: 'db' };
-  const lock = { ...target, datname: 'app', lock: 'background-leader' };
+  const target = { instance: 'exporter', target: beside ? 'first' : 'db' };
+  const lock = { ...target, datname, lock: 'background-leader' };
   const names = Object.keys(holders);
   const holder = (t) => names.findLast((name) => within(holders[name], t));
   const polled = (name, value, more) =>
     metric(`leader_lock_${name}`, { ...lock, ...more }, (t) => (within(database, t) ? value(holder(t), t) : undefined));
-  const schema = { ...target, datname: 'app', schemaname: 'public' };
+  const schema = { ...target, datname, schemaname: 'public' };
   const verdicts = Object.entries(jobs ?? {}).flatMap(([loop, state]) => {
     const job = (name, value, more) => metric(`leader_job_${name}`, { ...lock, ...schema, loop, ...more }, value);
     return [
@@ -54,8 +59,10 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
   return [
     ...replicas,
     ...verdicts,
+    ...(beside ? deployment({ replicasScraped: never, datname: 'second', ...beside }) : []),
     ...(jobs ? ['readable', 'attempts_readable'] : []).map((name) => metric(`leader_jobs_${name}`, schema, () => 1)),
     metric('leader_lock_up', target, (t) => within(database, t)),
+    metric('leader_lock_database_in_recovery', target, (t) => (within(database, t) ? 0 : undefined)),
     metric('leader_lock_terms_total', lock, (t) => names.filter((name) => holders[name][0] <= t).length),
     metric('leader_lock_last_gap_seconds', lock, () => 0),
     metric('leader_lock_last_gap_end_timestamp_seconds', lock, () => 0),

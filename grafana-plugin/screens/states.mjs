@@ -49,6 +49,24 @@ const unwatched = {
   'fleet: failing work, in the table': `loops and workers of some deployments are not watched (grey), ${unknown}`,
 };
 
+// Only replicas can tell of several leaders, or of one without the lock, so the fleet omits these two numbers.
+const exporterAlone = {
+  Standbys: unknown,
+  Overlaps: unknown,
+  ...unwatched,
+  'Overdue work': unknown,
+  'fleet: none, several, not scraped, no lock': '0 (green), 0 (green)',
+  'fleet: gaps, overlaps, overdue, alerts': `0 (plain), ${unknown}, ${unknown}, 0 (plain)`,
+};
+
+const oneOfTwo = {
+  ...leaderless,
+  ...exporterAlone,
+  'Current term': 'nobody, no (red); a, yes (green)',
+  'fleet: none, several, not scraped, no lock': '1 (red), 0 (green)',
+  'fleet: gaps, overlaps, overdue, alerts': `0 (plain), ${unknown}, ${unknown}, 1 (red)`,
+};
+
 const failing = (name) => ({
   'Failing work': `${name} (red)`,
   'fleet: failing work, in the table': `${name} (red), 1 (red)`,
@@ -119,6 +137,33 @@ export const states = {
     'fleet: all, with one leader': '1 (plain)',
     'fleet: none, several, not scraped, no lock': '1 (red)',
     'fleet: holder, leaders, lock, exporter': `unknown, ${unknown}, ${unknown}, ${unknown}`,
+  },
+  'replicas vanished, while a holder leads': {
+    given: { replicasScraped: until(100) },
+    ...leaderless,
+    Leader: 'no replica is scraped (red)',
+    'Leaders now': unknown,
+    Standbys: unknown,
+    ...unwatched,
+    'Current term': 'a, yes (green)',
+    'fleet: none, several, not scraped, no lock': '0 (green), 1 (red)',
+    'fleet: holder, leaders, lock, exporter': `a, ${unknown}, held (green), up (green)`,
+  },
+  "a healthy service without replicas' metrics": { given: { replicasScraped: never }, ...exporterAlone },
+  'a second database that never had a leader': {
+    given: { replicasScraped: never, beside: { terms: {} } },
+    ...exporterAlone,
+  },
+  'one of two databases without a leader': {
+    given: { replicasScraped: never, beside: { terms: { d: until(100) } } },
+    ...oneOfTwo,
+  },
+  'psql as holder in one of two databases': {
+    given: { replicasScraped: never, beside: { terms: { d: until(100), psql: from(100) } } },
+    ...oneOfTwo,
+    'Leaders now': 'lock held, but no leader (red)',
+    'Current term': 'psql, no (red); a, yes (green)',
+    'fleet: holder, leaders, lock, exporter': 'psql, lock held, but no leader (red), blocked (red), up (green)',
   },
   'work overdue, before its alert': {
     given: { due: -310 },
