@@ -72,7 +72,8 @@ func (r reader) findAndEndHolder(t *testing.T, bin string) {
 		r.expect(t, r.containing(t, "state_change, query")[0], pid)
 		r.expect(t, r.containing(t, "pg_try_advisory_xact_lock")[0], "false")
 		if i == 0 {
-			for _, script := range slices.Compact(r.containing(t, "--election")) {
+			scripts := slices.Concat(r.containing(t, "--election"), r.containing(t, "leader-exporter locks"))
+			for _, script := range slices.Compact(scripts) {
 				out, code := shell(t, bin, script)
 				// Only the library may hold the lock of an election.
 				fields, leads := strings.Fields(out), !r.key.IsElection()
