@@ -1,5 +1,5 @@
 # A Deployment for a service that elects a leader. Copy what has a comment into your own. It is made for the defaults of
-# the packages leader (CheckInterval: 5 s) and worker (StopTimeout: 10 s), and for the program in docs/handover.md.
+# the packages leader (CheckInterval: 5 s) and worker (StopTimeout: 10 s), and for examples/kubernetes/main.go.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -12,7 +12,8 @@ spec:
       # Start a new replica before an old one stops. So there is always a standby that can take over.
       maxSurge: 1
       maxUnavailable: 0
-  # Two check intervals. By then, a new replica has tried to get the lock. If it crashes earlier, the rollout stops.
+  # Two check intervals. If a new replica exits before then, the rollout stops. So let it exit at its start if it
+  # cannot reach the database, as the program does.
   minReadySeconds: 10
   selector:
     matchLabels: {app: api}
@@ -43,8 +44,8 @@ spec:
                 secretKeyRef: {name: api, key: database-url}
           ports:
             - {name: metrics, containerPort: 9090}
-          # A standby is ready. A leader whose last pass failed is not, so a version that cannot do the work stops the
-          # rollout. Do not use /readyz as a liveness probe: a restart only moves the failing work to the next leader.
+          # A new replica is a standby, and so is ready. Work that fails does not stop the rollout: only the alerts report
+          # it. Do not use /readyz as a liveness probe: a restart only moves the failing work to the next leader.
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 5 # as often as the elector checks

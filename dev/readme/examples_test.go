@@ -100,6 +100,15 @@ func TestLeaderMovesOnRequest(t *testing.T) {
 	first.pressCtrlC(t)
 }
 
+func TestExampleForKubernetesExitsWithoutItsDatabase(t *testing.T) {
+	t.Parallel()
+	db := pgtest.Database(t)
+	program := startProgram(t, replace(t, example(t, "kubernetes"), ":9090", "localhost:0"), db,
+		"DATABASE_URL="+db.Server.DSN("missing"))
+	program.await(t, `"missing" does not exist`)
+	program.await(t, "exit status 1")
+}
+
 func TestScheduledExampleWritesInvoices(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)

@@ -26,6 +26,9 @@ func main() {
 		log.Fatal(err)
 	}
 	defer pool.Close()
+	if err := pool.Ping(ctx); err != nil { // so that a version with a wrong password stops the rollout
+		log.Fatal(err)
+	}
 	bg, err := background.New(background.Config{Pool: pool, WakeOnRelease: true}) // a standby takes over at once
 	if err != nil {
 		log.Fatal(err)
