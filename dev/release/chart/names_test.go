@@ -111,7 +111,11 @@ func TestNotesNameTheObjects(t *testing.T) {
 	const values = "--set=namespaceOverride=b,nameOverride=locks"
 	service := find[*core.Service](t, template(t, "1st", chart, values)).Name
 	out, problems, err := helm(t, "install", "1st", chart, "--dry-run=client", values)
-	for _, want := range []string{"b exec deploy/1st-locks ", "b port-forward service/" + service + " ", "/name=locks"} {
+	for _, want := range []string{
+		"b rollout status deploy/1st-locks ", "b exec deploy/1st-locks ", "b port-forward service/" + service + " ",
+		// With the name of the Deployment, kubectl would show only the old pod, which is ready.
+		"b logs --selector app.kubernetes.io/name=locks,app.kubernetes.io/instance=1st --prefix",
+	} {
 		if err != nil || !strings.Contains(out, want) {
 			t.Errorf("want %q: %v\n%s%s", want, err, problems, out)
 		}
