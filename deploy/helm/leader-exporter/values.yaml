@@ -59,6 +59,8 @@ namespaceOverride: "" # default: the namespace of the release
 
 # For all objects and the pod. A value can be a template, such as "{{ .Release.Name }}".
 commonLabels: {}
+# The same for annotations. Those of the pod are in podAnnotations.
+commonAnnotations: {}
 
 # The request fits one target. The limit fits 500 with a full history, and a check beside them: see docs/performance.md.
 resources:

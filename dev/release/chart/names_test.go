@@ -170,3 +170,17 @@ prometheusRule: {labels: {release: own}}`)))
 		requireSelected(t, want, metadata(object).GetLabels())
 	}
 }
+
+func TestCommonAnnotationsReachAllObjects(t *testing.T) {
+	t.Parallel()
+	objects := decode(t, render(t, "--values="+write(t, allObjects), "--values="+write(t, `
+commonAnnotations: {owner: "{{ .Release.Namespace }}", empty: "", number: "1", helm.sh/resource-policy: other}`)))
+	requireConnected(t, objects, 1)
+	for _, object := range objects {
+		want := map[string]string{"owner": "monitoring", "empty": "", "number": "1", "helm.sh/resource-policy": "other"}
+		if _, ok := object.(*core.PersistentVolumeClaim); ok {
+			want["helm.sh/resource-policy"] = "keep"
+		}
+		requireSelected(t, want, metadata(object).GetAnnotations())
+	}
+}

@@ -70,7 +70,8 @@ The metadata of an object: (dict "root" $), and optionally its "name", its own "
 name: {{ .name | default (include "leader-exporter.name" $root) | toYaml }}
 namespace: {{ include "leader-exporter.namespace" $root | quote }}
 labels: {{- mergeOverwrite $usual $common $selector (.labels | default dict) | toYaml | nindent 2 }}
-{{- with .annotations }}
+{{- $annotations := tpl (toYaml ($root.Values.commonAnnotations | default dict)) $root | fromYaml }}
+{{- with mergeOverwrite $annotations (.annotations | default dict) }}
 annotations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
