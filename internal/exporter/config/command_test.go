@@ -111,3 +111,12 @@ func isRunning(pid int) bool {
 	_, state, _ := strings.Cut(string(stat), ") ")
 	return err == nil && !strings.HasPrefix(state, "Z")
 }
+
+func TestCommandInAVariableSaysThatItNeedsAShell(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	t.Setenv("LEADER_EXPORTER_DSN", "host=h")
+	t.Setenv("LEADER_EXPORTER_PASSWORD_COMMAND", "/bin/echo secret")
+	if _, err := config.FromEnvironment(); err == nil || !strings.Contains(err.Error(), "PASSWORD_COMMAND needs sh") {
+		t.Error(err)
+	}
+}

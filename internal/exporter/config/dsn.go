@@ -40,7 +40,8 @@ func parseDSN(dsn string) (p parsed, err error) {
 		return parsed{}, err
 	}
 	if p.config, err = pgx.ParseConfig(dsn); err != nil {
-		return parsed{}, errors.Join(errors.New(describeParseError(err, writtenKeys(dsn))), errors.Join(marked...))
+		described := errors.New(describeParseError(err, writtenKeys(dsn)))
+		return parsed{}, errors.Join(cmp.Or(unreadableDriverFile(err, p.written), described), errors.Join(marked...))
 	}
 	if containsPassword(p.config) {
 		return parsed{}, malformed("a value contains the password: put spaces between the keys, or in a URL ? and &")

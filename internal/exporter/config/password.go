@@ -20,7 +20,10 @@ func (s Source) applyPassword(p *parsed) error {
 	case s.PasswordCommand.Args != nil && s.PasswordFile.Path != "":
 		return fmt.Errorf("%s: set a password file or a command, not both", s.PasswordCommand.Origin)
 	case s.PasswordCommand.Args != nil:
-		if _, err := exec.LookPath(s.PasswordCommand.Args[0]); err != nil {
+		if _, err := exec.LookPath(s.PasswordCommand.Args[0]); err != nil && s.PasswordCommand.Origin == commandVariable {
+			return fmt.Errorf("%s needs sh, which is missing, as in the container image: "+
+				"set password_command in a configuration file instead", commandVariable)
+		} else if err != nil {
 			return fmt.Errorf("%s: %w", s.PasswordCommand.Origin, errors.Unwrap(err)) // its name may be a secret
 		}
 		if other != "" {
