@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	shared "github.com/plexsphere/leader-exporter/internal/metric"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -51,8 +52,9 @@ type describedMetric[S any] struct {
 	desc *prometheus.Desc
 }
 
-// New returns a Collector for the targets. Their names must differ. Target.Labels must not contain labels that the
-// metrics already have. If only some targets have a label, its value is empty on the others.
+// New returns a Collector for the targets. Their names must differ. If only some targets have a label, its value is
+// empty on the others. On a metric that has the same label itself, that of the target gets the prefix exported_. No
+// target may have the label le.
 //
 // The label election is an exception. If a target has it, the names of its locks are not split at a slash.
 func New(targets []Target) *Collector {
@@ -64,8 +66,8 @@ func New(targets []Target) *Collector {
 	names = slices.Compact(names)
 	forLocks := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "election" })
 	c := &Collector{
-		target: describe(targetMetrics(), slices.Concat(names, []string{"target"})),
-		lock:   describe(lockMetrics(), slices.Concat(forLocks, []string{"target", "datname", "lock", "election"})),
+		target: describe(targetMetrics(), names, "target"),
+		lock:   describe(lockMetrics(), forLocks, "target", "datname", "lock", "election"),
 	}
 	for _, t := range targets {
 		c.targets = append(c.targets, labeledTarget{t.Source, t.values(names), t.values(forLocks), t.Labels["election"]})
@@ -81,9 +83,11 @@ func (t Target) values(labels []string) (values []string) {
 	return append(values, t.Name)
 }
 
-func describe[S any](metrics []metric[S], labels []string) (all []describedMetric[S]) {
+func describe[S any](metrics []metric[S], ofTargets []string, common ...string) (all []describedMetric[S]) {
 	for _, m := range metrics {
-		all = append(all, describedMetric[S]{m, prometheus.NewDesc(m.name, m.help, slices.Concat(labels, m.labels), nil)})
+		own := slices.Concat(common, m.labels)
+		labels := slices.Concat(shared.Exported(ofTargets, own), own)
+		all = append(all, describedMetric[S]{m, prometheus.NewDesc(m.name, m.help, labels, nil)})
 	}
 	return all
 }

@@ -2,6 +2,7 @@ package collector_test
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -181,6 +182,25 @@ func TestNameOfALockIsSplitAtItsSlash(t *testing.T) {
 		`election="",lock="background-leader/"`, `election="",lock="mail"`,
 	} {
 		if want := `leader_lock_held{datname="plexsphere",` + labels + `,target="default"} 1`; !strings.Contains(text, want) {
+			t.Errorf("no %s in\n%s", want, text)
+		}
+	}
+}
+
+// A new label of a metric must not break a target that already has that label.
+func TestLabelOfATargetYieldsToThatOfAMetric(t *testing.T) {
+	labels := map[string]string{"exported_usename": "taken"}
+	for _, found := range regexp.MustCompile(`[{,](\w+)="`).FindAllStringSubmatch(
+		exposition(t, map[string]collector.Source{"default": fixed(led())}), -1) {
+		labels[found[1]] = "own"
+	}
+	delete(labels, "le")
+	text := expositionOf(t, collector.Target{Name: "default", Labels: labels, Source: fixed(led())})
+	for _, want := range []string{
+		`holder_info{.*exported_exported_usename="own",.*exported_usename="taken",.*reason="own",target="default"`,
+		`failures_total{.*exported_reason="own",.*reason="connect",target="default",usename="own"`,
+	} {
+		if !regexp.MustCompile(want).MatchString(text) {
 			t.Errorf("no %s in\n%s", want, text)
 		}
 	}

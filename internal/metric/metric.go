@@ -1,4 +1,4 @@
-// Package metric lets several electors, loops or supervisors share the metrics of one registry.
+// Package metric keeps metrics and labels from colliding in one registry.
 package metric
 
 import (

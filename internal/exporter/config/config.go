@@ -193,7 +193,8 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 // labelName matches label names that all versions of Prometheus accept.
 var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
-// reservedLabels returns the labels that Prometheus or the exporter's metrics already use.
+// reservedLabels returns the labels that a target cannot have. Never add one, or a released configuration would fail.
+// If a metric gets another label, package metric renames that of the target.
 func reservedLabels() []string {
 	return []string{
 		"target", "datname", "lock", "client_addr", "application_name", "usename", "reason", "le", "job", "instance",

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	shared "github.com/plexsphere/leader-exporter/internal/metric"
 )
 
 // maxPublished is the number of jobs of a target that get series. Problems come first.
@@ -65,18 +67,12 @@ type descriptors []*prometheus.Desc
 // newDescriptors renames a label of the target that a metric has itself, as Prometheus would: loop to exported_loop.
 func newDescriptors(cfg Config) (all descriptors) {
 	for _, m := range metrics() {
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(cfg.Labels)), func(name string) bool {
+			return name == "election" && slices.Contains(m.labels, name) // Collect fills in the target's
+		})
 		labels := prometheus.Labels{"target": cfg.Target}
-		maps.Copy(labels, cfg.Labels)
-		for _, own := range m.labels {
-			value, isTaken := labels[own]
-			if delete(labels, own); !isTaken || own == "election" { // Collect fills in the target's
-				continue
-			}
-			name := "exported_" + own
-			for labels[name] != "" {
-				name = "exported_" + name
-			}
-			labels[name] = value
+		for i, name := range shared.Exported(names, m.labels) {
+			labels[name] = cfg.Labels[names[i]]
 		}
 		all = append(all, prometheus.NewDesc(m.name, m.help, m.labels, labels))
 	}
