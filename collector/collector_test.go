@@ -168,7 +168,7 @@ func TestLabelsOfATargetAreOnAllItsSeries(t *testing.T) {
 	}
 }
 
-// T23: The locks of all elections have the same label lock. The label election tells them apart.
+// The locks of all elections have the same label lock. The label election tells them apart.
 func TestNameOfALockIsSplitAtItsSlash(t *testing.T) {
 	snapshot := led()
 	for _, name := range []string{"background-leader/billing", "background-leader/", "mail"} {

@@ -157,7 +157,7 @@ func TestPanelsInUnusualStates(t *testing.T) {
 			{`plexsphere_background_leader{deployment="demo",instance="a",prometheus="2"}`, "1x4"},
 		}, []sample{{`{deployment="demo"}`, 1}}},
 
-		// T23: Two elections with a leader each are not one with two leaders.
+		// Two elections with a leader each are not one with two leaders.
 		{
 			"two elections", "deployment.json: Leaders now: A",
 			[]series{

@@ -20,7 +20,7 @@ func TestNewRequiresPool(t *testing.T) {
 	}
 }
 
-// T13, R19: New warns about a CheckInterval without a unit, which is a number of nanoseconds.
+// R19: New warns about a CheckInterval without a unit, which is a number of nanoseconds.
 func TestNewWarnsAboutCheckIntervalWithoutUnit(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		for every, want := range map[time.Duration]int{5: 1, 10 * time.Millisecond: 0, 0: 0} {

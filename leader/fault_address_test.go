@@ -83,7 +83,7 @@ func (f *failover) requireTakeover(t *testing.T, begin time.Time, intervals time
 	}
 }
 
-// T1, R32: The primary stops, another server is promoted, and the old one returns as a standby. Only then does the
+// R32: The primary stops, another server is promoted, and the old one returns as a standby. Only then does the
 // address move. All pools have ten idle connections to the old server, but a replica leads two intervals after the
 // move.
 func TestFaultAddressMovesAfterTheOldPrimaryReturned(t *testing.T) {
@@ -107,7 +107,7 @@ func TestFaultAddressMovesAfterTheOldPrimaryReturned(t *testing.T) {
 	f.requireTakeover(t, begin, 2)
 }
 
-// T16, R32: The primary hangs with all connections of the pools, another server is promoted, and the address moves. The
+// R32: The primary hangs with all connections of the pools, another server is promoted, and the address moves. The
 // old leader stops after two intervals. A replica leads on the new primary within five intervals.
 func TestFaultPrimaryHangsAndAddressMoves(t *testing.T) {
 	t.Parallel()
@@ -129,7 +129,7 @@ func TestFaultPrimaryHangsAndAddressMoves(t *testing.T) {
 	f.requireTakeover(t, moved, 5)
 }
 
-// T3, R32: The first host of the connection string accepts connections and says nothing. A replica leads on the second
+// R32: The first host of the connection string accepts connections and says nothing. A replica leads on the second
 // one.
 func TestFaultFirstHostIsSilent(t *testing.T) {
 	t.Parallel()
@@ -156,7 +156,7 @@ func (c noDeadlines) SetDeadline(time.Time) error      { return c.err }
 func (c noDeadlines) SetReadDeadline(time.Time) error  { return c.err }
 func (c noDeadlines) SetWriteDeadline(time.Time) error { return c.err }
 
-// T4, R33: Over connections without deadlines, a leader has one unbroken term while the server answers. If the network
+// R33: Over connections without deadlines, a leader has one unbroken term while the server answers. If the network
 // fails, the term ends in time, and Run can be stopped. A standby goes on checking.
 func TestFaultConnectionsWithoutDeadlines(t *testing.T) {
 	t.Parallel()

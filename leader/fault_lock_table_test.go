@@ -11,7 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// T15: With a million advisory locks in the lock table, an election with an interval of 1 s still elects, and hands
+// With a million advisory locks in the lock table, an election with an interval of 1 s still elects, and hands
 // over. Not parallel: PostgreSQL needs nearly a second of a processor to read pg_locks.
 func TestFaultMillionLocks(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{

@@ -11,7 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// T10: The fence rises when a standby server that missed the last terms is promoted, and when the application moves to
+// The fence rises when a standby server that missed the last terms is promoted, and when the application moves to
 // a new cluster with a restored dump.
 func TestPostgresFenceRisesOnAnotherServer(t *testing.T) {
 	t.Parallel()
@@ -54,7 +54,7 @@ func TestPostgresFenceRisesOnAnotherServer(t *testing.T) {
 	lead(pgtest.Cluster(t, pgserver.Options{})) // a dump has nothing of an election
 }
 
-// T17: A consumer of logical replication sees nothing of an election but empty transactions.
+// A consumer of logical replication sees nothing of an election but empty transactions.
 func TestPostgresLogicalDecodingShowsNothingOfAnElection(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"wal_level": "logical"}})

@@ -121,7 +121,7 @@ func TestPostgresBeginFuncReportsATermThatHasEnded(t *testing.T) {
 	requireRows(t, db, 0)
 }
 
-// T25: If the sessions of a pool reach two servers, the guard refuses transactions on the one without the leader's
+// If the sessions of a pool reach two servers, the guard refuses transactions on the one without the leader's
 // lock.
 func TestPostgresGuardRefusesATransactionOnAnotherServer(t *testing.T) {
 	t.Parallel()

@@ -19,7 +19,7 @@ func inElection(name string) func(*leader.Config) {
 	return func(c *leader.Config) { c.Election = name }
 }
 
-// T23, R19: In one database, each service with a name of its own has a leader, beside the default election. A second
+// R19: In one database, each service with a name of its own has a leader, beside the default election. A second
 // replica of a service is a standby.
 func TestPostgresServicesWithOwnElectionsAllLead(t *testing.T) {
 	t.Parallel()
@@ -36,7 +36,7 @@ func TestPostgresServicesWithOwnElectionsAllLead(t *testing.T) {
 	}
 }
 
-// T23, R16: All metrics of a named election have its name as a label. Electors of several named elections can share a
+// R16: All metrics of a named election have its name as a label. Electors of several named elections can share a
 // registry.
 func TestMetricsOfNamedElectionsHaveItsName(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
@@ -63,7 +63,7 @@ func TestMetricsOfNamedElectionsHaveItsName(t *testing.T) {
 	})
 }
 
-// T23, R16: The default election and a named one cannot share a registry. The error says what to do.
+// R16: The default election and a named one cannot share a registry. The error says what to do.
 func TestNewExplainsThatElectionsCannotShareRegistry(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		pool := server.Client("a").Pool(t)
@@ -77,7 +77,7 @@ func TestNewExplainsThatElectionsCannotShareRegistry(t *testing.T) {
 	})
 }
 
-// T23: Each log line of a named election has its name.
+// Each log line of a named election has its name.
 func TestLogLinesOfNamedElectionHaveItsName(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		var log syncbuf.Buffer
@@ -90,7 +90,7 @@ func TestLogLinesOfNamedElectionHaveItsName(t *testing.T) {
 	})
 }
 
-// T23, R19: Key overrides the lock of a named election, so a service can name the election that it already has.
+// R19: Key overrides the lock of a named election, so a service can name the election that it already has.
 func TestNamedElectionCanKeepItsKey(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		newReplica(t, server.Client("a").Pool(t), interval, inElection("main"),
@@ -100,7 +100,7 @@ func TestNamedElectionCanKeepItsKey(t *testing.T) {
 	})
 }
 
-// T23, R19: New refuses an invalid name, even if the lock has a key.
+// R19: New refuses an invalid name, even if the lock has a key.
 func TestNewRejectsInvalidElection(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		_, err := leader.New(leader.Config{

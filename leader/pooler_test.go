@@ -104,7 +104,7 @@ func TestPoolerModeChangeNeverCausesTwoLeaders(t *testing.T) {
 	})
 }
 
-// T21, T22, R25: Some poolers tie a client to its backend when they see certain words in a statement. While the lock is
+// R25: Some poolers tie a client to its backend when they see certain words in a statement. While the lock is
 // taken, a standby behind a pooler sends none of them.
 func TestStandbyBehindPoolerSendsNothingThatPins(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {

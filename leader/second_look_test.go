@@ -16,7 +16,7 @@ import (
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
-// R31, T19, T25: The address moves to another server, and the old one keeps its sessions. The leader stops leading
+// R31: The address moves to another server, and the old one keeps its sessions. The leader stops leading
 // within 12 intervals. If the address leads to a standby, or nowhere, it goes on.
 func TestLeaderLeavesAServerThatNewConnectionsDoNotReach(t *testing.T) {
 	for name, test := range map[string]struct {

@@ -23,7 +23,7 @@ func awaitTaken(t *testing.T, r *replica, level, holder string) {
 	}
 }
 
-// T23: Two services use the same key. The one that does not lead logs once who has the lock.
+// Two services use the same key. The one that does not lead logs once who has the lock.
 func TestPostgresStandbyLogsWhoHasTheLock(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -34,7 +34,7 @@ func TestPostgresStandbyLogsWhoHasTheLock(t *testing.T) {
 	awaitTaken(t, newReplica(t, db.Pool(t), shortInterval).run(t), "INFO", "(billing/")
 }
 
-// T9: A prepared transaction has the lock, but no session. The log names it and says how to end it.
+// A prepared transaction has the lock, but no session. The log names it and says how to end it.
 func TestPostgresStandbyLogsThatPreparedTransactionHasTheLock(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"max_prepared_transactions": "1"}})

@@ -448,7 +448,7 @@ func (c deafConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(bytes.ReplaceAll(p, []byte("LISTEN"), []byte("LISTEM")))
 }
 
-// T24, R24: If the server does not support LISTEN, a standby logs that once and takes over at its next check.
+// R24: If the server does not support LISTEN, a standby logs that once and takes over at its next check.
 func TestStandbyDoesWithoutListen(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		a := newReplica(t, server.Client("a").Pool(t), interval).run(t)

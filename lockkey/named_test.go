@@ -7,7 +7,7 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
-// T23: The key of a named election never changes, because replicas of several versions must compete for one lock.
+// The key of a named election never changes, because replicas of several versions must compete for one lock.
 func TestNamedReturnsTheSameKeyForEver(t *testing.T) {
 	for name, want := range map[string]string{
 		"billing":               "1886156915/-1936341012",

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// T8: In a pattern for application names, * matches any characters, and everything else stands for itself. A pattern
+// In a pattern for application names, * matches any characters, and everything else stands for itself. A pattern
 // also matches without the name of the replica, and if PostgreSQL has cut off the end of the name.
 func TestPatternsMatchApplicationNamesAsAPersonReadsThem(t *testing.T) {
 	pod := "/api-" + strings.Repeat("x", 45) + "-7d9f-x2x" // 59 bytes

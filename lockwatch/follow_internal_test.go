@@ -35,7 +35,7 @@ func balanced(t *testing.T, ports ...int) *Watcher {
 	return w
 }
 
-// T1, T25: A watcher leaves a primary only if new connections keep reaching another one.
+// A watcher leaves a primary only if new connections keep reaching another one.
 func TestWatcherStaysOnAPrimaryUnlessNewConnectionsAgree(t *testing.T) {
 	a, b := pgtest.Database(t).Server.Port(), pgtest.Cluster(t, pgserver.Options{}).Port()
 	standby := pgtest.Cluster(t, pgserver.Options{Standby: true}).Port()
@@ -63,7 +63,7 @@ func TestWatcherStaysOnAPrimaryUnlessNewConnectionsAgree(t *testing.T) {
 	}
 }
 
-// T18: A server that shuts down in smart mode waits for open sessions. The watcher does not keep it waiting.
+// A server that shuts down in smart mode waits for open sessions. The watcher does not keep it waiting.
 func TestWatcherLeavesAServerThatShutsDown(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	w := failing(t)

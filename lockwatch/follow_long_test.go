@@ -11,7 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// T1, T19: The address moves to another primary, and the old one stays up with the old leader's lock. The watcher
+// The address moves to another primary, and the old one stays up with the old leader's lock. The watcher
 // reports that leader for at most 30 seconds.
 func TestLongWatcherLeavesAnOldPrimaryWithin30Seconds(t *testing.T) {
 	first, second := pgtest.Cluster(t, pgserver.Options{}), pgtest.Cluster(t, pgserver.Options{})

@@ -35,7 +35,7 @@ func (a *address) config() lockwatch.Config {
 	return cfg
 }
 
-// T1: The primary stops, and its standby is promoted. The address leads to a standby first, and to the new primary only
+// The primary stops, and its standby is promoted. The address leads to a standby first, and to the new primary only
 // later. Until then, the watcher says that it sees a standby. Then it finds the leader, although its connection to the
 // standby still works.
 func TestWatcherFollowsTheAddressFromAStandbyToThePrimary(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// T3: The first server of the connection string accepts connections but never responds. The first poll reaches the
+// The first server of the connection string accepts connections but never responds. The first poll reaches the
 // second server. If that one does not respond either, the error names both.
 func TestPollReachesTheServerBehindASilentOne(t *testing.T) {
 	silent, server := pgtest.Cluster(t, pgserver.Options{}), pgtest.Cluster(t, pgserver.Options{})

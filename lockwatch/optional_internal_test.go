@@ -28,7 +28,7 @@ BEGIN
 	END LOOP;
 END $do$`
 
-// T24: Managed servers refuse single functions, with various codes. The watcher does without exactly those, finds the
+// Managed servers refuse single functions, with various codes. The watcher does without exactly those, finds the
 // leader, and logs once what is missing.
 func TestPollDoesWithoutFunctionsThatTheServerRefuses(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{

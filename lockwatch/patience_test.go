@@ -16,7 +16,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
 
-// T12: A server that refuses the login, the database or one more connection is asked less often, and so is one that
+// A server that refuses the login, the database or one more connection is asked less often, and so is one that
 // takes too long to read pg_locks. A server that does not respond is asked as often as usual.
 func TestWatcherIsPatientWithRefusals(t *testing.T) {
 	db := pgtest.Database(t)
@@ -47,7 +47,7 @@ func TestWatcherIsPatientWithRefusals(t *testing.T) {
 	}
 }
 
-// T12: The time between two attempts grows to at most 30 seconds. The log says so. When the refusals end, the interval
+// The time between two attempts grows to at most 30 seconds. The log says so. When the refusals end, the interval
 // is the usual one again.
 func TestTimeBetweenRefusalsGrowsTo30Seconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -187,7 +187,7 @@ func TestLogHasOneLineForEachChangeOfTheHolder(t *testing.T) {
 	}
 }
 
-// T9: A prepared transaction holds its locks without a session. The watcher names it, and says how to end it. The next
+// A prepared transaction holds its locks without a session. The watcher names it, and says how to end it. The next
 // one is another holder.
 func TestPreparedTransactionHoldsTheLock(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"max_prepared_transactions": "1"}})

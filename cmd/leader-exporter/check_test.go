@@ -12,7 +12,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// T9: A prepared transaction holds the lock. check names it and prints how to end it.
+// A prepared transaction holds the lock. check names it and prints how to end it.
 func TestCheckPrintsHowToEndAPreparedTransaction(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"max_prepared_transactions": "1"}})
 	conn, err := pgx.Connect(t.Context(), server.DSN("postgres"))
@@ -35,7 +35,7 @@ func TestCheckPrintsHowToEndAPreparedTransaction(t *testing.T) {
 	}
 }
 
-// T1: check says that the server is a standby.
+// check says that the server is a standby.
 func TestCheckOfAStandbyIsUnknown(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Standby: true})
 	t.Setenv("LEADER_EXPORTER_DSN", server.DSN("postgres"))

@@ -11,7 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// T5: The connection string has each setting that the server accepts in one. PgBouncer refuses most of them, but does
+// The connection string has each setting that the server accepts in one. PgBouncer refuses most of them, but does
 // not get them. The exporter warns about ignored keys once, and not for each connection.
 func TestSettingsInConnectionStringCauseNoErrors(t *testing.T) {
 	db := pgtest.Database(t)

@@ -41,7 +41,7 @@ func startReplica(t *testing.T, db *pgtest.DB, election, name string) (elector *
 	return elector, stop
 }
 
-// T23: Two services in one database have elections of their own. The exporter knows both leaders by the names of the
+// Two services in one database have elections of their own. The exporter knows both leaders by the names of the
 // elections.
 func TestExporterTellsElectionsApart(t *testing.T) {
 	db := pgtest.Database(t)
@@ -60,7 +60,7 @@ func TestExporterTellsElectionsApart(t *testing.T) {
 	}
 }
 
-// T8: Three replicas share one application_name. Metrics, check, status page and history name the one that leads, and
+// Three replicas share one application_name. Metrics, check, status page and history name the one that leads, and
 // the exporter takes none of them for foreign.
 func TestExporterNamesTheReplicaThatLeads(t *testing.T) {
 	db := pgtest.Database(t)

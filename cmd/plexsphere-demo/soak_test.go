@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// T8: The leader of three replicas is killed every five seconds. Every row is still processed once, by a replica that
+// The leader of three replicas is killed every five seconds. Every row is still processed once, by a replica that
 // may, and no readiness probe fails. LEADER_SOAK_SECONDS sets the duration.
 func TestSoakProcessesEveryRowOnce(t *testing.T) {
 	length := 15 * time.Second

@@ -1,6 +1,7 @@
 package arch_test
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -42,9 +43,12 @@ func idsOf(t *testing.T, documents ...string) map[string]bool {
 func citations(t *testing.T, letters string, folders ...string) map[string][]string {
 	t.Helper()
 	cited := make(map[string][]string)
-	citation := regexp.MustCompile(`(?m)^// ((?:[A-Z]\d+, )*[A-Z]\d+): `)
+	citation := regexp.MustCompile(`(?m)^\t*// ((?:[A-Z]\d+, )*[A-Z]\d+): `)
 	for _, folder := range folders {
 		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, _ os.DirEntry, err error) error {
+			if name := filepath.Base(path); name == "node_modules" || name == "testdata" || name == ".cache" {
+				return filepath.SkipDir
+			}
 			if err != nil || !strings.HasSuffix(path, "_test.go") {
 				return err
 			}
@@ -101,9 +105,20 @@ func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
 				t.Errorf("no test under %q cites %s of %v", contract.folders, id, contract.documents)
 			}
 		}
-		for id, files := range cited {
+	}
+}
+
+// The letter I is for the invariants in each package's own comment.
+func TestEveryCitedRuleExistsAndConcernsItsTest(t *testing.T) {
+	ids := idsOf(t, "docs/maintainers/rules.md", "docs/maintainers/README.md#Cases of the elector")
+	maps.Copy(ids, idsOf(t, "docs/maintainers/README.md#Cases of loops"))
+	runsLoops := regexp.MustCompile(`^` + root + `/(loop|background|schedule|internal/(catch|demo))/`)
+	for id, files := range citations(t, "ABCDEFGHJKLMNOPQRSTUVWXYZ", ".") {
+		for _, file := range files {
 			if !ids[id] {
-				t.Errorf("%v cite %s, which %v do not state", files, id, contract.documents)
+				t.Errorf("%s cites %s, which no document states", file, id)
+			} else if id[0] == 'T' && !runsLoops.MatchString(file) {
+				t.Errorf("%s cites %s, which is a rule of loops", file, id)
 			}
 		}
 	}

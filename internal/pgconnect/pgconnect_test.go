@@ -38,7 +38,7 @@ func connect(t *testing.T, ctx context.Context, config *pgconn.Config) error {
 	return err
 }
 
-// T3: A server that accepts connections and never responds uses only its share of the time. The next one is reached,
+// A server that accepts connections and never responds uses only its share of the time. The next one is reached,
 // whether it is another host or another address of the same host.
 func TestSilentServerUsesOnlyItsShare(t *testing.T) {
 	t.Parallel()
@@ -68,7 +68,7 @@ func TestSilentServerUsesOnlyItsShare(t *testing.T) {
 	}
 }
 
-// T3: The error names each server that did not respond.
+// The error names each server that did not respond.
 func TestErrorNamesSilentServers(t *testing.T) {
 	t.Parallel()
 	first, second := silentServer(t), silentServer(t)

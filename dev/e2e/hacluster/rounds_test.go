@@ -29,7 +29,7 @@ type run struct {
 	prometheus  string // address
 }
 
-// T1, T16, T18, T25: After each fault of a failover cluster, a replica leads and its job succeeds soon, no late
+// After each fault of a failover cluster, a replica leads and its job succeeds soon, no late
 // transaction survives, and the exporter tells the truth.
 func TestHARounds(t *testing.T) {
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)

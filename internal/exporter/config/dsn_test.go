@@ -19,7 +19,7 @@ const replicas = "postgres://app:secret@db.example/app?sslmode=verify-full&conne
 	"&default_query_exec_mode=exec&statement_cache_capacity=9&description_cache_capacity=9" +
 	"&search_path=app&statement_timeout=5s&TimeZone=UTC&client_encoding=UTF8&app.tenant=7"
 
-// T5: A connection string of the replicas works unchanged. Keys of other programs are ignored, with a warning. The
+// A connection string of the replicas works unchanged. Keys of other programs are ignored, with a warning. The
 // server gets nothing that the exporter does not need.
 func TestConnectionStringsOfApplicationsWork(t *testing.T) {
 	if _, err := pgxpool.ParseConfig(replicas); err != nil {
@@ -66,7 +66,7 @@ func TestConnectionStringsOfApplicationsWork(t *testing.T) {
 	}
 }
 
-// T5: An unknown key, and a key that asks for more security than the exporter provides, are refused by name.
+// An unknown key, and a key that asks for more security than the exporter provides, are refused by name.
 func TestUnsupportedKeysAreRefusedByName(t *testing.T) {
 	service := write(t, "[s]\nhost=h\nsslcrl=/crl\n[typo]\nsslmoed=require\n")
 	t.Setenv("PGSERVICEFILE", service)
@@ -98,7 +98,7 @@ func TestUnsupportedKeysAreRefusedByName(t *testing.T) {
 	}
 }
 
-// T6: White space around a connection string or a variable is not a part of it. In a password file, only the last
+// White space around a connection string or a variable is not a part of it. In a password file, only the last
 // newline is not.
 func TestWhiteSpaceAroundSecretsIsRemoved(t *testing.T) {
 	const dsn = " \n postgres://u:secret@h/db?application_name=api \r\n"
@@ -135,7 +135,7 @@ func TestWhiteSpaceAroundSecretsIsRemoved(t *testing.T) {
 	}
 }
 
-// T7: If a password is not quoted, no part of it gets into an error, a warning, or a message to the server.
+// If a password is not quoted, no part of it gets into an error, a warning, or a message to the server.
 func TestNoPartOfAnUnquotedPasswordIsShown(t *testing.T) {
 	const letters, special = "QXZJKVW0123456789", ` &#/@'%=?:;,\+"$[]{}|!.-_`
 	random := rand.New(rand.NewPCG(1, 2))

@@ -111,7 +111,7 @@ func TestHoldersOmitInvisibleDetails(t *testing.T) {
 	}
 }
 
-// T9: A prepared transaction has no backend. The page and the command line name it, and say how to end it.
+// A prepared transaction has no backend. The page and the command line name it, and say how to end it.
 func TestPreparedTransactionHasAWayOut(t *testing.T) {
 	r := newRig(t, "one")
 	s := heldBy(0, "prepared transaction 'it''s'", time.Now(), true)
