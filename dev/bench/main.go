@@ -1,7 +1,7 @@
 // Command bench compares leader-exporter and the package leader with their alternatives. It prints Markdown
 // tables with the results and their ratios.
 //
-// It is a separate module, so that client-go does not affect the dependency versions of the main module (ADR 24).
+// It is in the module dev, so that client-go does not affect the dependency versions of the main module (ADR 24).
 package main
 
 import (
