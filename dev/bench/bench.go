@@ -50,7 +50,7 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := b.report("machine", about); err != nil {
+	if err := b.report("machine", about, about); err != nil {
 		return err
 	}
 	for _, p := range wanted {
@@ -60,7 +60,7 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		b.logf("measured %s in %v", p.name, time.Since(begin).Round(time.Second))
-		if err := b.report(p.name, table(b.rows)); err != nil {
+		if err := b.report(p.name, table(b.rows), table(withoutReleases(b.rows))); err != nil {
 			return err
 		}
 		b.rows = nil
@@ -69,12 +69,12 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 }
 
 // report prints a section, and replaces it on the page.
-func (b *bench) report(name, text string) error {
-	fmt.Fprintln(b.output, text)
+func (b *bench) report(name, printed, onPage string) error {
+	fmt.Fprintln(b.output, printed)
 	if b.page == "" {
 		return nil
 	}
-	return replaceSection(b.page, name, text)
+	return replaceSection(b.page, name, onPage)
 }
 
 // buildExporters builds the exporter of the checkout, and that of the earlier release.

@@ -96,6 +96,21 @@ func table(rows []row) string {
 	return text.String()
 }
 
+// withoutReleases removes the comparisons with earlier releases, which help no reader of the manual. Today's result
+// stays, unless the row before has it too.
+func withoutReleases(rows []row) (kept []row) {
+	for i, r := range rows {
+		if strings.HasPrefix(r.alternative, releasePrefix) {
+			if i > 0 && rows[i-1].what == r.what {
+				continue
+			}
+			r.alternative, r.theirs, r.maxRatio = "", nil, 0
+		}
+		kept = append(kept, r)
+	}
+	return kept
+}
+
 // replaceSection replaces the text between the two markers with this name in the file.
 func replaceSection(file, name, section string) error {
 	text, err := os.ReadFile(file)

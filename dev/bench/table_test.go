@@ -38,6 +38,23 @@ func TestTableNamesOnlyMissedTargets(t *testing.T) {
 	}
 }
 
+func TestPageHasNoComparisonWithARelease(t *testing.T) {
+	got := table(withoutReleases([]row{
+		{what: "poll", ours: samples{2}, alternative: "ping", theirs: samples{1}},
+		{what: "poll", ours: samples{2}, alternative: released, theirs: samples{1}},
+		{what: "memory", unit: "MiB", ours: samples{3}, alternative: released, theirs: samples{1}, maxRatio: 1, maxValue: 2},
+	}))
+	const want = `---|
+| poll |  | 2.00 | ping | 1.00 | 2.00 |
+| memory | MiB | 3.00 |  |  |  |
+
+**Missed:** memory: 3.00 MiB, want at most 2.00.
+`
+	if !strings.HasSuffix(got, want) {
+		t.Errorf("%s\nwant\n%s", got, want)
+	}
+}
+
 func TestAddRejectsRowsWithoutSamples(t *testing.T) {
 	b := &bench{progress: t.Output()}
 	for _, r := range []row{{what: "a"}, {what: "a", ours: samples{1}, alternative: "b"}} {
