@@ -67,8 +67,6 @@ func inspect(err error) error {
 
 // printOnce calls err.Error. Of an error of errors.Join, it prints only the parts: each join in a chain would copy the
 // text of all earlier ones, and cannot panic by itself.
-//
-//nolint:errorlint // it walks the tree itself
 func printOnce(err error, join reflect.Type) {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok || reflect.TypeOf(err) != join {
