@@ -77,14 +77,11 @@ func (s service) withJobsDue(ctx context.Context, jobs int) {
 		SELECT '1886156915/1', n, '@yearly', 'UTC', date_trunc('year', now(), 'UTC') FROM generate_series(0, %d) AS n`,
 		schedule.TableSQL, schedule.AttemptsSQL, jobs-1)))
 	var runs atomic.Int64
-	run := func(context.Context, time.Time) error { runs.Add(1); return nil }
 	for i := range jobs {
 		if i%2 == 0 {
-			s.Cron(strconv.Itoa(i), "@yearly", run)
+			s.Cron(strconv.Itoa(i), "@yearly", func(context.Context, time.Time) error { runs.Add(1); return nil })
 		} else {
-			s.CronTx(strconv.Itoa(i), "@yearly", func(ctx context.Context, _ pgx.Tx, due time.Time) error {
-				return run(ctx, due)
-			})
+			s.CronTx(strconv.Itoa(i), "@yearly", func(context.Context, pgx.Tx, time.Time) error { runs.Add(1); return nil })
 		}
 	}
 	go func() { panic(s.Run(ctx)) }()
