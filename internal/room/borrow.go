@@ -24,7 +24,8 @@ const (
 // borrow asks the pool for several connections together. If it has need() of them at the same moment, it returns them.
 // Otherwise it gives them back, and returns how long to rest.
 //
-// A request that fails counts as granted. The work then meets the error itself, and reports it.
+// A request that fails counts as granted, even after the hold. The work then runs on a connection that the pool has, or
+// meets the error itself and reports it.
 //
 // No request is cancelled, because pgx closes a connection whose ping or hook is interrupted.
 func borrow(ctx context.Context, pool *pgxpool.Pool, need func() int) (conns []*Conn, rest time.Duration) {
@@ -53,7 +54,10 @@ func borrow(ctx context.Context, pool *pgxpool.Pool, need func() int) (conns []*
 		return conns, 0
 	}
 	release(conns)
-	releaseAnswers(answers, pending) // or each try would begin another login
+	// Without this wait, each try would begin another login.
+	if failed := releaseAnswers(answers, pending); failed > 0 && asked-pending+failed >= need() {
+		return nil, 0
+	}
 	return nil, restsPerHold * hold
 }
 
@@ -71,10 +75,15 @@ func appendLent(conns []*Conn, conn *Conn) []*Conn {
 	return append(conns, conn)
 }
 
-func releaseAnswers(answers <-chan *Conn, count int) {
+func releaseAnswers(answers <-chan *Conn, count int) (failed int) {
 	for range count {
-		release(appendLent(nil, <-answers))
+		if conn := <-answers; conn != nil {
+			conn.Release(0)
+		} else {
+			failed++
+		}
 	}
+	return failed
 }
 
 func release(conns []*Conn) {

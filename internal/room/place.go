@@ -38,7 +38,7 @@ func Enter(ctx context.Context, pool *pgxpool.Pool, kind Kind) (*Place, error) {
 		if isGiven {
 			return p, nil
 		}
-		p.room.rest(ctx, rest)
+		p.room.left.await(ctx, rest)
 	}
 	return nil, errEnded(ctx)
 }
@@ -82,17 +82,6 @@ func (p *Place) need() int {
 	}
 }
 
-// rest returns after d, or when a place is given up.
-func (r *room) rest(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-r.left:
-	case <-ctx.Done():
-	}
-}
-
 // Leave gives the place up. The place can be nil.
 func (p *Place) Leave() {
 	if p == nil {
@@ -102,10 +91,7 @@ func (p *Place) Leave() {
 		p.kept.Release(0)
 	}
 	p.room.places[p.kind].Add(-1)
-	select {
-	case p.room.left <- struct{}{}:
-	default:
-	}
+	p.room.left.ring()
 }
 
 // AcquireWithin returns the connection that the place has kept, or else borrows one. It logs a long wait. If the pool's

@@ -11,8 +11,10 @@ import (
 // connection.
 //
 // Records wait side by side, but only as many as the pool has connections. More would fill the pool's queue ahead of
-// the service's requests. And they run on at most half of the connections, because a lock on the tables of jobs can
-// hold them all up for hours.
+// the service's requests.
+//
+// A record keeps the pool's last connection only if no other record runs. A lock on the tables of jobs can hold them
+// all up for hours, and the service needs a connection meanwhile.
 func AcquireForRecord(ctx context.Context, pool *pgxpool.Pool, limit time.Duration) (*Conn, error) {
 	defer WarnOfWait(ctx, pool)()
 	r := roomOf(pool)
@@ -20,17 +22,17 @@ func AcquireForRecord(ctx context.Context, pool *pgxpool.Pool, limit time.Durati
 		return nil, errEnded(ctx)
 	}
 	defer r.waitingRecords.leave()
-	for r.runningRecords.take(ctx) {
-		r.runningRecords.leave() // only a record that has its connection may keep a seat, or fewer could wait side by side
+	for {
 		conn, err := acquireWithin(ctx, pool, limit)
 		if err != nil {
 			return nil, err
 		}
-		if r.runningRecords.takeIfFree() {
-			conn.seat = r.runningRecords
+		if r.runningRecords.Add(1) == 1 || !isFull(pool) {
+			conn.recordIn = r
 			return conn, nil
 		}
+		r.runningRecords.Add(-1)
 		conn.Release(0)
+		r.recordEnded.await(ctx, time.Second)
 	}
-	return nil, errEnded(ctx)
 }

@@ -1,7 +1,6 @@
 package room_test
 
 import (
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -47,17 +46,46 @@ func TestRecordsWaitSideBySide(t *testing.T) {
 	})
 }
 
-// S9: Records that wait for a lock on their table leave half of the pool to the service. The wait of the others is
+// S9: Records that wait for a lock on their table leave the last connection to the service. The wait of the others is
 // logged.
-func TestBlockedRecordsLeaveHalfOfThePool(t *testing.T) {
+func TestBlockedRecordsLeaveAConnectionFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 4)
+		r := newRig(t, 5)
+		r.hold()
+		release := r.hold()
+		r.enter(room.Work, "long")
 		r.enter(record, "a", "b", "c")
-		r.wantWithin(time.Minute, "a", "b")
-		if lines := r.logs.With("waits for a connection"); len(lines) != 1 || !strings.Contains(lines[0], "in_use=2") {
-			t.Errorf("log: %q", lines)
+		r.wantWithin(time.Minute+time.Second/2, "long", "a")
+		if lines := r.logs.With("waits for a connection"); len(lines) != 1 || r.request(0) > 0 {
+			t.Errorf("a request has to wait, or the log is %q", lines)
 		}
+		r.leaves["c"]()
+		release()
+		r.want("b")
+		r.enter(record, "d")
+		r.want()
 		r.leaves["a"]()
-		r.want("c")
+		r.want("d")
+	})
+}
+
+// S9: Records that take turns on an idle pool do not keep asking it.
+func TestRecordsDoNotSpin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const records = 100
+		r := newRig(t, 4)
+		var running sync.WaitGroup
+		for range records {
+			running.Go(func() {
+				conn, _ := room.AcquireForRecord(r.named("job"), r.pool, time.Minute)
+				time.Sleep(time.Millisecond)
+				conn.Release(0)
+			})
+		}
+		begin := time.Now()
+		running.Wait()
+		if n, took := r.pool.Stat().AcquireCount(), time.Since(begin); n > 3*records || took > records*time.Millisecond {
+			t.Errorf("%d acquires in %v", n, took)
+		}
 	})
 }

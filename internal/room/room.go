@@ -26,9 +26,11 @@ import (
 type room struct {
 	queues [kinds]seats        // one seat each, for whoever gets the next place of that kind
 	places [kinds]atomic.Int32 // that are given
-	left   chan struct{}       // has a value if a place was given up
+	left   bell                // a place was given up
 
-	waitingRecords, runningRecords seats
+	waitingRecords seats
+	runningRecords atomic.Int32
+	recordEnded    bell
 
 	mu     sync.Mutex // guards warned
 	warned time.Time
@@ -52,9 +54,9 @@ func roomOf(pool *pgxpool.Pool) *room {
 func newRoom(maxConns int32) *room {
 	return &room{
 		queues:         [kinds]seats{make(seats, 1), make(seats, 1)},
-		left:           make(chan struct{}, 1),
+		left:           make(bell, 1),
 		waitingRecords: make(seats, maxConns),
-		runningRecords: make(seats, (maxConns+1)/2),
+		recordEnded:    make(bell, 1),
 	}
 }
 
@@ -71,13 +73,25 @@ func (s seats) take(ctx context.Context) bool {
 	}
 }
 
-func (s seats) takeIfFree() bool {
+func (s seats) leave() { <-s }
+
+// bell wakes whoever has waited longest, or else the next one that waits.
+type bell chan struct{}
+
+func (b bell) ring() {
 	select {
-	case s <- struct{}{}:
-		return true
+	case b <- struct{}{}:
 	default:
-		return false
 	}
 }
 
-func (s seats) leave() { <-s }
+// await returns when the bell rings, after d, or when ctx ends.
+func (b bell) await(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-b:
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}

@@ -173,6 +173,28 @@ func TestWorkMeetsTheFaultsOfThePool(t *testing.T) {
 	}
 }
 
+// S9: The server refuses a further login, and takes longer for that than a hold. Work runs on the idle connection.
+func TestSlowRefusalOfALoginStarvesNoWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r *rig
+		r = newRig(t, 4, func(c *pgxpool.Config) {
+			c.AfterConnect = func(ctx context.Context, _ *pgx.Conn) error {
+				if sleep(ctx, 30*time.Millisecond); r.logins.Load() > 2 {
+					return errors.New("too many connections for role")
+				}
+				return nil
+			}
+		})
+		r.enter(room.Work, "long")
+		r.want("long")
+		r.request(0)
+		r.enter(room.Work, "short")
+		if r.want("short"); r.logins.Load() != 3 {
+			t.Errorf("%d logins", r.logins.Load())
+		}
+	})
+}
+
 // faultyTracer makes each request to the pool fail.
 type faultyTracer func(context.Context) error
 
