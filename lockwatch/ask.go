@@ -185,7 +185,7 @@ func (t *lockTracker) confirm(answered []question, timing pollTiming) {
 			continue
 		case q.sql == "" && q.serverNow.Sub(o.serverNow) > rereadAfter, q.sql != "" && lock.needsReading():
 			continue // the last reading expires
-		case o.activity.HasTerm: // any other session lives, but may have given up the lock
+		case o.activity.HasTerm, !q.lastStatement.IsZero() && !q.mayBeUnlocked: // any other may have given up the lock
 			o.queriedAt, o.serverNow = q.serverNow, q.serverNow
 		}
 		o.pollTiming, o.askedAt, o.lastStatement, o.activity.HeartbeatAge = timing, q.serverNow, q.lastStatement, nil

@@ -67,6 +67,23 @@ func TestNextPollSeesAnUnlockOnALivingConnection(t *testing.T) {
 	}
 }
 
+// Otherwise the history would call the last seconds of its term unknown.
+func TestPollSeesAnIdleHolderOnlyUntilItSendsAStatement(t *testing.T) {
+	db := pgtest.Database(t)
+	conn := db.Connect(t)
+	send(t, conn, lockOwn)
+	w := watchOwn(t, db.DSN)
+	lastSeen := func() time.Time { return w.Snapshot().Locks[0].Term.LastSeen }
+	read := lastSeen()
+	w.wantPoll("while the holder is idle", true, false)
+	asked := lastSeen()
+	w.budget.paidAt = time.Now().Add(time.Minute)
+	send(t, conn, unlockOwn)
+	if w.wantPoll("without time for a reading", true, false); !asked.After(read) || !lastSeen().Equal(asked) {
+		t.Errorf("last seen at %v, then at %v, and after the unlock at %v", read, asked, lastSeen())
+	}
+}
+
 // The server notes when a message begins and ends, but nothing in between.
 func TestNextPollSeesAnUnlockInAStatementThatStillRuns(t *testing.T) {
 	db := pgtest.Database(t)
