@@ -54,7 +54,7 @@ func (p *program) checkConfig() int {
 }
 
 // ownNameHint follows the warning about a lock that the shipped rules ignore.
-const ownNameHint = "to be paged when nobody holds it, write election in place of name"
+const ownNameHint = "if a leader keeps it, write election in place of name to be paged when nobody does"
 
 // logOwnNames warns of each lock that the shipped rules ignore.
 func logOwnNames(ctx context.Context, logger *slog.Logger, targets []status.Target) {

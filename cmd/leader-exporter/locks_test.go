@@ -168,6 +168,11 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 	requireLines(t, regexp.MustCompile(`(?m)^For .*`).FindAllString(table, -1),
 		"For 42 in database "+other.Name+" (for the variables, also name that database in the connection string):",
 		"For 8 in database postgres:", "For 9 in database postgres:")
+	t.Setenv("LEADER_EXPORTER_KEY", "8")
+	if _, table, _ = command(t, "locks"); !strings.Contains(table,
+		`{key: "42", check_interval: none, databases: ["postgres", "`+other.Name+`"]}`) {
+		t.Errorf("want one line for the key in both databases:\n%s", table)
+	}
 }
 
 func TestAuxiliaryLocksOfTheLibraryAreNoElections(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/locklist"
@@ -71,13 +73,13 @@ func unwatched(servers []locklist.Server, kind locklist.Kind) (locks []locklist.
 	return locks
 }
 
-// maxSettings is the number of locks whose settings are printed.
+// maxSettings is the number of keys whose settings are printed.
 const maxSettings = 10
 
 // plainName matches a name that means nothing to a shell, to YAML or to the exporter's file.
 var plainName = regexp.MustCompile(`^[\pL\pN_.-]+( [\pL\pN_.-]+)*$`)
 
-// printSettings prints how to watch each lock. People paste this text, so it has no name that others can choose, except
+// printSettings prints how to watch each key. People paste this text, so it has no name that others can choose, except
 // for the plain name of a database.
 func printSettings(w io.Writer, locks []locklist.Lock) {
 	if len(locks) == 0 {
@@ -85,19 +87,40 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 	}
 	fmt.Fprint(w, "\nIf your leader keeps its lock between runs, watch it with these variables, or with this line in a "+
 		"target\nof the configuration file.\n")
-	for _, l := range locks[:min(len(locks), maxSettings)] {
-		datname, condition := l.Datname, ""
-		if !plainName.MatchString(datname) {
-			datname = "YOUR-DATABASE"
+	keys := byKey(locks)
+	for _, same := range keys[:min(len(keys), maxSettings)] {
+		var datnames []string
+		key, condition := same[0].Key, ""
+		for _, l := range same {
+			datname := l.Datname
+			if !plainName.MatchString(datname) {
+				datname = "YOUR-DATABASE"
+			}
+			datnames = append(datnames, datname)
 		}
-		if l.Elsewhere {
+		if len(same) > 1 {
+			condition = " (the variables watch only the database of the connection string)"
+		} else if same[0].Elsewhere {
 			condition = " (for the variables, also name that database in the connection string)"
 		}
-		Printf(w, "\nFor %s in database %s%s:\n", l.Key, datname, condition)
-		Printf(w, "  export LEADER_EXPORTER_KEY=%s LEADER_EXPORTER_CHECK_INTERVAL=none\n", l.Key)
-		Printf(w, "  locks: [{key: \"%s\", check_interval: none, databases: [\"%s\"]}]\n", l.Key, datname)
+		Printf(w, "\nFor %s in database %s%s:\n", key, strings.Join(datnames, ", "), condition)
+		Printf(w, "  export LEADER_EXPORTER_KEY=%s LEADER_EXPORTER_CHECK_INTERVAL=none\n", key)
+		Printf(w, "  locks: [{key: \"%s\", check_interval: none, databases: [\"%s\"]}]\n", key,
+			strings.Join(datnames, `", "`))
 	}
-	if len(locks) > maxSettings {
+	if len(keys) > maxSettings {
 		fmt.Fprint(w, "\nFor another lock of the table, put in its key and its database.\n")
 	}
+}
+
+// byKey groups the locks that have one key on one target, because a target lists a key once with all its databases.
+func byKey(locks []locklist.Lock) (groups [][]locklist.Lock) {
+	for _, l := range locks {
+		i := slices.IndexFunc(groups, func(g []locklist.Lock) bool { return g[0].Key == l.Key && g[0].Target == l.Target })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], l)
+	}
+	return groups
 }
