@@ -170,7 +170,7 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 		"For 8 in database postgres:", "For 9 in database postgres:")
 	t.Setenv("LEADER_EXPORTER_KEY", "8")
 	if _, table, _ = command(t, "locks"); !strings.Contains(table,
-		`{key: "42", check_interval: none, databases: ["postgres", "`+other.Name+`"]}`) {
+		`{key: "42", check_interval: none, databases: ["`+other.Name+`", "postgres"]}`) {
 		t.Errorf("want one line for the key in both databases:\n%s", table)
 	}
 }
