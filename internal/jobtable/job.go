@@ -29,7 +29,7 @@ type State string
 
 // The states, problems first.
 const (
-	Failing     State = "failing"     // its due time has failed, even if it is being tried again right now
+	Failing     State = "failing"     // its due time has failed, even if a retry is running, however long
 	Interrupted State = "interrupted" // its last attempt has no end, and nobody has tried again yet
 	Overdue     State = "overdue"     // nobody tries it, or its run has lasted far beyond the following due time
 	Paused      State = "paused"
@@ -90,12 +90,13 @@ func (j *Job) judge(a attempt, termGoesOn bool, now time.Time) {
 	if a.pausedUntil.After(now) {
 		j.PausedUntil = a.pausedUntil
 	}
+	hasFailed := HasFailed(j.NextDue, a.due, j.ErrorAt, j.Failures)
 	switch j.IsRunning = hasNoEnd && termGoesOn; {
 	case !j.PausedUntil.IsZero():
 		j.State = Paused
-	case j.IsRunning && j.runsTooLong(now), !j.IsRunning && j.waitsTooLong(a, hasNoEnd, now):
+	case j.IsRunning && !hasFailed && j.runsTooLong(now), !j.IsRunning && j.waitsTooLong(a, hasNoEnd, now):
 		j.State = Overdue
-	case HasFailed(j.NextDue, a.due, j.ErrorAt, j.Failures):
+	case hasFailed:
 		j.State = Failing
 	case j.IsRunning:
 		j.State = Running

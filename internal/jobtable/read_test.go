@@ -29,6 +29,7 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 			('failed, then renamed',  -60,  NULL, -60,  -17,  -16,  7, 3, -16,  NULL),
 			('hangs',                 -17,  NULL, -17,  -17,  NULL, 7, 0, NULL, NULL),
 			('hangs in a retry',      -60,  NULL, -60,  -17,  NULL, 7, 3, -18,  NULL),
+			('hangs after skip',      -17,  NULL, -17,  -17,  NULL, 7, 3, -60,  NULL),
 			('late',                  -16,  NULL, NULL, NULL, NULL, 0, 0, NULL, NULL),
 			('late after pause',      -60,  NULL, NULL, NULL, NULL, 0, 0, NULL, -16),
 			('paused',                -60,  NULL, -60,  -60,  -50,  7, 3, -50,  5),
@@ -62,10 +63,10 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s: %s %t %d", j.Name, j.State, j.IsRunning, j.Failures))
 	}
 	if diff := cmp.Diff([]string{
-		"failing: failing false 3", "failing again: failing true 3", "keeps crashing: failing false 3",
-		"crashed: interrupted false 0",
+		"failing: failing false 3", "failing again: failing true 3", "hangs in a retry: failing true 3",
+		"keeps crashing: failing false 3", "crashed: interrupted false 0",
 		"crashed long ago: overdue false 3", "failed, then renamed: overdue false 3", "hangs: overdue true 0",
-		"hangs in a retry: overdue true 3", "late: overdue false 0", "late after pause: overdue false 0",
+		"hangs after skip: overdue true 3", "late: overdue false 0", "late after pause: overdue false 0",
 		"paused: paused false 3",
 		"a little late: ok false 0", "done by old code: ok false 0", "just resumed: ok false 0",
 		"long run has ended: ok false 0", "runs after skip: running true 3", "runs by old rules: running true 0",
