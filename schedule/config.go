@@ -105,6 +105,8 @@ func newJob(j *Job) (_ *Job, err error) {
 	j.runner.Logger, j.runner.Timeout = cmp.Or(c.Logger, slog.Default()), c.Timeout
 	j.runner.Every = j.calendar.Next(next).Sub(next)
 	j.runner.AddPasses(0, c.Timeout, func() (time.Time, bool) { return *j.due.Load(), c.Leader.IsLeader() })
+	// This is a gauge of its own, because the rules remember due times for a day. A canary's must end with the canary.
+	j.runner.AddFirstDue(func() (time.Time, bool) { return next, !j.sawRow.Load() && !c.Leader.IsLeader() })
 	j.runner.Missed(0)
 	if reason := j.calendar.Ambiguity(c.Spec); reason != "" {
 		j.runner.Logger.WarnContext(context.Background(), "background job has an ambiguous spec",

@@ -181,3 +181,38 @@ func TestRowOfAnotherElectionDoesNotCount(t *testing.T) {
 	old.stop()
 	await(t, db, "SELECT min(due) < "+led+" FROM runs")
 }
+
+// S18: A standby says when a job is first due that the leader lacks, until it has seen the row. It never uses the gauge
+// of the leader's due time, which the rules remember.
+func TestStandbyPublishesTheFirstDueTimeUntilItSeesTheRow(t *testing.T) {
+	t.Parallel()
+	const gauge = "first_due_timestamp_seconds"
+	db, spec := database(t), farDaily()
+	web := newReplica(t, db.Pool(t), "", spec).start(t)
+	web.awaitLog(t, "lock acquired")
+	workers := []*replica{newReplica(t, db.Pool(t), "", spec), newReplica(t, db.Pool(t), "", spec)}
+	var firstDue float64
+	for _, r := range workers {
+		firstDue = r.run(t, record).metric(gauge, "invoices")
+		if due := r.metric("due_timestamp_seconds", "invoices"); firstDue < 0 || due != -1 {
+			t.Fatalf("a standby says that the job is first due at %f, and due at %f", firstDue, due)
+		}
+	}
+	web.stop()
+	await(t, db, fmt.Sprintf("SELECT next_due = to_timestamp(%f) FROM plexsphere_schedule", firstDue))
+	for _, r := range workers {
+		r.awaitThat(t, "the end of the gauge", func() bool { return r.metric(gauge, "invoices") == -1 })
+	}
+}
+
+// S18: A leader that has not seen the row says that the job is due now, and nothing else.
+func TestLeaderPublishesNoFirstDueTime(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	r, elector := newStandby(t, db, db.Pool(t), farDaily())
+	r.job(t, "invoices", record)
+	elector.Lead()
+	if first := r.metric("first_due_timestamp_seconds", "invoices"); first != -1 {
+		t.Errorf("first due at %f", first)
+	}
+}

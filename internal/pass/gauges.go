@@ -11,13 +11,14 @@ import (
 // stalledAfter is how long a pass without a Timeout may run before the alerts report it.
 const stalledAfter = 15 * time.Minute
 
-// Due returns when a loop is due, or false on a standby that does not know. It must be safe for concurrent use.
+// Due returns when a loop is due, or false if this replica does not say. It must be safe for concurrent use.
 type Due func() (time.Time, bool)
 
 // state is what the gauges say about one loop. A time or a duration that is zero has no series.
 type state struct {
 	dueFunc           Due // nil if the loop has no passes
 	due               time.Time
+	firstDueFunc      Due // nil unless the loop is a scheduled job
 	interval, timeout time.Duration
 	isRunning         bool
 	started           time.Time
@@ -42,7 +43,7 @@ func (s state) deadline() time.Time {
 
 // gauges asks the loops of a Registerer at each scrape, so that it also shows one that does not run.
 type gauges struct {
-	due, interval, timeout, running, started, lastSuccess, failures *prometheus.Desc
+	due, firstDue, interval, timeout, running, started, lastSuccess, failures *prometheus.Desc
 
 	mu     sync.Mutex // guards the maps, and the state of each loop
 	latest map[string]*Metrics
@@ -56,6 +57,8 @@ func newGauges() *gauges {
 	return &gauges{
 		due: desc("due_timestamp_seconds", "When the next pass is due. It stays in the past until a pass succeeds. "+
 			"Absent for a loop that runs all the time, and for a scheduled job on a standby."),
+		firstDue: desc("first_due_timestamp_seconds", "When a new scheduled job is first due, counted from the start of "+
+			"this replica. Only on a standby, and only until it has seen the job's row."),
 		interval: desc("interval_seconds", "The period of a loop that repeats, as passed to Every."),
 		timeout:  desc("timeout_seconds", "Time limit of a pass. Absent if there is none."),
 		running:  desc("running", "1 while this replica runs a pass, or a loop that runs all the time, else 0."),
@@ -71,7 +74,7 @@ func newGauges() *gauges {
 
 func (g *gauges) Describe(descs chan<- *prometheus.Desc) {
 	for _, desc := range []*prometheus.Desc{
-		g.due, g.interval, g.timeout, g.running, g.started, g.lastSuccess, g.failures,
+		g.due, g.firstDue, g.interval, g.timeout, g.running, g.started, g.lastSuccess, g.failures,
 	} {
 		descs <- desc
 	}
@@ -91,6 +94,8 @@ func (g *gauges) Collect(metrics chan<- prometheus.Metric) {
 		send(g.running, true, running)
 		send(g.failures, s.dueFunc != nil, float64(s.failures))
 		send(g.due, !s.due.IsZero(), seconds(s.due))
+		first := firstDue(states)
+		send(g.firstDue, !first.IsZero(), seconds(first))
 		send(g.interval, s.interval > 0, s.interval.Seconds())
 		send(g.timeout, s.timeout > 0, s.timeout.Seconds())
 		send(g.started, !s.started.IsZero(), seconds(s.started))
@@ -130,6 +135,19 @@ func worst(states []state) state {
 	}
 	found.failures = failures
 	return found
+}
+
+// firstDue returns the earliest time at which one of the jobs is first due, or zero if none is new.
+func firstDue(states []state) (first time.Time) {
+	for _, s := range states {
+		if s.firstDueFunc == nil {
+			continue
+		}
+		if due, isNew := s.firstDueFunc(); isNew && (first.IsZero() || due.Before(first)) {
+			first = due
+		}
+	}
+	return first
 }
 
 // add reports whether the name was taken.

@@ -70,6 +70,9 @@ func (m *Metrics) AddPasses(interval, timeout time.Duration, due Due) {
 	m.set(func() { m.state.interval, m.state.timeout, m.state.dueFunc = interval, timeout, due })
 }
 
+// AddFirstDue creates the series of a scheduled job that no leader may have had yet.
+func (m *Metrics) AddFirstDue(due Due) { m.set(func() { m.state.firstDueFunc = due }) }
+
 // Begin sets the running gauge to 1 until end is called.
 func (m *Metrics) Begin() (end func()) {
 	m.set(func() {
