@@ -20,6 +20,8 @@ import (
 //	$databases   the same for each database that has lost its leader, with its name, if the exporter watches several
 //	$waiting     a sentence that names the replica that waits for a transaction of an earlier leader, if one does
 //	$failure     a sentence that says why the exporter cannot ask the database, if it cannot
+//	$verdicts    a sentence for each schema in which the exporter knows the job, with its verdict
+//	$whoHasIt    a sentence that says so if only a standby has the job, or no scraped replica
 //	$(F)         the value of the formula F; $seconds(F) is the same in seconds
 //	$wait, $window, $recent and $step  the values of these formulas
 //
@@ -103,6 +105,8 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 		"$databases", databaseSentences(a, p, fill),
 		"$waiting", waitingSentence(p),
 		"$failure", failureSentence(a, p),
+		"$verdicts", verdictSentences(p),
+		"$whoHasIt", whoHasItSentence(p, fill),
 		"$selector", p.Selector,
 	).Replace(text)
 }

@@ -3,6 +3,7 @@
 package alerts_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -11,12 +12,16 @@ import (
 type job struct {
 	every, takes, timeout int
 	fails                 span // runs that end in this time
+	hangs                 int  // runs that begin after this time never end
 	crashes               bool // each run ends its process
 	paused                span
 	rollouts              int  // the time between two
 	dropped               int  // from then on, no replica has the job
 	removed               int  // when an operator deletes its rows
 	lacking               bool // the replica that leads lacks the job
+	unstored              bool // so has each leader before it, and there is no row
+	unreadable            bool // the standby cannot read the table
+	withdrawn             int  // when the standby stops
 	forgets               bool // as in d6e2bae, a new leader counts failures from 0
 	noAttempts            bool // there is no such table
 }
@@ -33,7 +38,7 @@ type jobState struct {
 func (j job) play(end int) world {
 	w := world{replicas: []replica{
 		{instance: "0", lives: span{-hour * minute, forever}, terms: []span{{-hour * minute, forever}}},
-		{instance: "standby", lives: span{-hour * minute, forever}},
+		{instance: "standby", lives: span{-hour * minute, cmp.Or(j.withdrawn, forever)}},
 	}}
 	s, states := jobState{due: begins, next: begins}, make([]jobState, end)
 	replace := func(now int) {
@@ -50,6 +55,7 @@ func (j job) play(end int) world {
 				s.ended = now
 			}
 			replace(now)
+		case s.running && j.hangs > 0 && s.began > j.hangs:
 		case s.running && j.crashes:
 			replace(now)
 			s.next = now + min(1<<(2*s.crashes), hour*minute)
@@ -79,6 +85,9 @@ func (j job) isOn(r replica, now int) bool {
 
 func (j job) exportReplica(r replica, s jobState, now int, export exportFunc) {
 	leads := slices.ContainsFunc(r.terms, func(term span) bool { return term.has(now) })
+	if r.terms == nil && (j.unstored || j.unreadable) {
+		export("plexsphere_background_loop_first_due_timestamp_seconds", `,loop="invoices"`, begins)
+	}
 	metric := func(present bool, name, labels string, value int) {
 		if present && j.isOn(r, now) {
 			export("plexsphere_background_loop_"+name, `,loop="invoices"`+labels, value*one(leads))
@@ -116,7 +125,8 @@ func (j job) exportVerdict(states []jobState, now int, export exportFunc) {
 	switch {
 	case j.paused.has(now):
 		verdict = "paused"
-	case s.running && now-j.dueAfter(s.began) > late, !s.running && now-max(s.due, j.paused[1], lastTry) > late:
+	case s.running && s.failures == 0 && now-j.dueAfter(s.began) > late,
+		!s.running && now-max(s.due, j.paused[1], lastTry) > late:
 		verdict = "overdue"
 	case s.failures > 0:
 		verdict = "failing"
@@ -124,7 +134,7 @@ func (j job) exportVerdict(states []jobState, now int, export exportFunc) {
 		verdict = "running"
 	}
 	export("leader_jobs_attempts_readable", place, one(!j.noAttempts))
-	if j.removed == 0 || now < j.removed {
+	if !j.unstored && (j.removed == 0 || now < j.removed) {
 		export("leader_job_state", fmt.Sprintf(`%s,lock="background-leader",loop="invoices",verdict=%q`, place, verdict), 1)
 	}
 }

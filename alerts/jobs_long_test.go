@@ -76,14 +76,8 @@ func TestLongEachWitnessOfAJobOpensOneTicket(t *testing.T) {
 		var stories []story
 		for _, s := range witnessStories() {
 			for witnesses, want := range map[string]ticket{"replicas": s.replicas, "exporter": s.exporter, "both": s.both} {
-				told := story{name: fmt.Sprint(s.name, ", ", witnesses), world: s.play(end)}
+				told := s.heardFrom(witnesses, s.name, end)
 				told.scrape = interval
-				switch witnesses {
-				case "replicas":
-					told.exporterIs = unscraped
-				case "exporter":
-					told.replicasAre = unscraped
-				}
 				if during := (span{want.from * minute, forever}); want.alert != "" {
 					if want.to > 0 {
 						during[1], told.over = want.to*minute, (want.to+10)*minute

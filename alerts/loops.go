@@ -6,6 +6,9 @@ const (
 	// grace is how late work may be before an alert begins to wait.
 	grace formula = "max(120 CI, 10 S)"
 
+	// minute is one minute by default.
+	minute formula = "max(12 CI, S)"
+
 	// Matchers for the result of a pass.
 	failed, succeeded = `result=~"error|panic"`, `result="ok"`
 
@@ -59,8 +62,9 @@ func loopFailing() alert {
 		window:  minutes,
 		wait:    grace,
 		summary: "The background loop {{ $labels.loop }} of $deployment fails.",
-		description: "For at least $wait, most or all passes of the loop {{ $labels.loop }} of $deployment have failed. " +
-			"If it is a scheduled job, `leader-exporter jobs` shows its last error.",
+		description: "The loop {{ $labels.loop }} of $deployment has failed. For at least $wait, no pass has succeeded " +
+			"since, or more have failed than succeeded. If it is a scheduled job, `leader-exporter jobs` shows its last " +
+			"error.$verdicts",
 	}
 }
 
@@ -70,7 +74,7 @@ func starvedDue() string {
 	const period = "max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[$recent]))"
 	return `(
 		  max by (deployment, loop)
-		    (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:$(max(12 CI, S))]))
+		    (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:` + minute.text() + `]))
 		  + ` + period + `
 		  or min by (deployment, loop) (min_over_time(plexsphere_background_loop_due_timestamp_seconds[26h:` +
 		minutes.text() + `]))
@@ -104,7 +108,11 @@ func loopOverdue() alert {
 			unless ignoring (lock, election, loop, verdict)
 			  last_over_time(leader_jobs_attempts_readable[`+minutes.text()+"]) == 0")+`)
 			# Only a replica knows how long a run may take.
-			unless on (deployment, loop) `+running+" == 1") + `)
+			unless on (deployment, loop) `+running+` == 1
+			# Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times `+minute.text()+`.
+			or time() - min by (deployment, loop) (plexsphere_background_loop_first_due_timestamp_seconds)
+			  > 60 * `+minute.seconds()+`
+			unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)`) + `)
 			# After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
 			unless on (deployment, loop) (
 			  (` + running + ` == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
@@ -122,8 +130,7 @@ func loopOverdue() alert {
 		window:  grace,
 		wait:    minutes,
 		summary: "The background loop {{ $labels.loop }} of $deployment is overdue.",
-		description: "For at least $wait, the loop {{ $labels.loop }} of $deployment has been overdue. A replica " +
-			"leads, but no pass starts, or none ends. If it is a scheduled job that your service no longer has, end this " +
-			"alert with `leader-exporter jobs remove`.",
+		description: "For at least $wait, the loop {{ $labels.loop }} of $deployment has been overdue. A due time " +
+			"has passed, and no successful pass is recorded for it.$verdicts$whoHasIt",
 	}
 }

@@ -2,6 +2,7 @@ package alerts_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -160,6 +161,22 @@ func TestOlderLoopsFireAnAlertToo(t *testing.T) {
 			s.run(t, rules, checks.String())
 		})
 	}
+}
+
+// Stalled and Overdue mute each other. In a ruler that sees its alerts late, both can fire at once and then both end.
+// Overdue has the shorter wait, so it returns and stays.
+func TestAlertsThatMuteEachOtherDoNotStaySilent(t *testing.T) {
+	t.Parallel()
+	rules := rulesFor(t, alerts.Params{}, "BackgroundLoopStalled")
+	for i, r := range rules {
+		rules[i].Expr = regexp.MustCompile(`ALERTS\{alertname=~[^}]*\}`).ReplaceAllString(r.Expr, "$0 offset 5m")
+	}
+	s := loopStory{every: day, firstDue: 20, takes: day, processes: leaders(0, 30, 42, 120)}
+	s.run(t, rules, `
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 60m, exp_samples: [{value: 2}]}
+      - expr: sum by (alertname) (count_over_time(ALERTS{alertstate="firing"}[44m]))
+        eval_time: 115m
+        exp_samples: [{labels: '{alertname="BackgroundLoopOverdue"}', value: 9}]`)
 }
 
 func (s loopStory) check(t *testing.T, rules []shippedRule) {

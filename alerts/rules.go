@@ -93,6 +93,8 @@ func head(p Params) string {
 #     --evaluation-interval=%[4]s --group-wait=%[5]s --group-by=%[6]s%[7]s
 # In PromQL, "and" and "unless" bind more tightly than "or". "0 *" keeps the labels of a series, with the value 0.
 # No alert needs ALERTS in order to fire. That series only mutes.
+# The series background_leader_planned_downtime is optional, and no program exports it. Record it yourself, with the
+# deployment's labels: while it is 1, the alerts that read it are silent. See "Planned downtime" in docs/alerts.md.
 `,
 		model.Duration(p.CheckInterval), model.Duration(p.ScrapeInterval), model.Duration(p.ScrapeTimeout),
 		model.Duration(p.EvaluationInterval), model.Duration(p.GroupWait), strings.Join(p.GroupBy, " --group-by="),

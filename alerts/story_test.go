@@ -23,6 +23,7 @@ type story struct {
 	must   map[string]span // fires all the time in this span
 	may    []string
 	over   int // no alert fires at this time, unless it is 0
+	opens  int // at most so many tickets, unless it is 0
 	length int // of the episode that the alert in must reports; the exporter may say a second less
 }
 
@@ -31,6 +32,7 @@ type ruler struct {
 	alerts.Params
 	evaluation int
 	only       string // the alerts to load; empty means the unchanged file
+	release    string // whose rules to load instead
 	stateless  bool   // without recording rules, and as if the ruler did not see ALERTS
 }
 
@@ -56,6 +58,9 @@ func (r ruler) tell(t *testing.T, end int, stories []story) {
 	rules := mustRules(t, r.Params)
 	if r.only != "" {
 		rules = ruleFile(t, rulesFor(t, r.Params, r.only))
+	}
+	if r.release != "" {
+		rules = readFile(t, "../dev/compat/testdata/releases/"+r.release+"/rules.yaml")
 	}
 	if r.stateless {
 		rules, _, _ = strings.Cut(strings.ReplaceAll(rules, "ALERTS{", "absent_alerts{"), "  # Series for the dashboards")
@@ -106,6 +111,10 @@ func (r ruler) testCase(t *testing.T, end int, stories []story) string {
 		}
 		if s.over > 0 {
 			expectNothing(s.over, fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name))
+		}
+		if s.opens > 0 {
+			expectNothing(end, fmt.Sprintf("sum(count_over_time((%[1]s unless %[1]s offset %[2]ds)[%[3]ds:%[2]ds])) > %[4]d",
+				fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name), r.evaluation, end, s.opens))
 		}
 		for alert, during := range s.must {
 			if during[0]+r.evaluation > min(end, during[1]) {

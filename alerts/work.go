@@ -17,12 +17,15 @@ func workAlerts() []alert {
 				unless on (deployment, instance, loop) time() - (
 				  last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[$recent])
 				  or last_over_time(plexsphere_background_loop_due_timestamp_seconds[$recent])
-				) < last_over_time(plexsphere_background_loop_timeout_seconds[$recent])`,
+				) < last_over_time(plexsphere_background_loop_timeout_seconds[$recent])
+				# This alert begins anew with each pass, so it yields to the two that outlast a change of leader.
+				unless on (deployment, loop)
+				  ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopOverdue",alertstate="firing"}`,
 			window:  "2 S + T + L",
 			wait:    stall,
 			summary: "A pass of the background loop {{ $labels.loop }} of $deployment hangs.",
 			description: "For at least $wait, {{ $value }} pass of the loop {{ $labels.loop }} has been running on " +
-				"{{ $labels.instance }}, $deployment, and no pass has ended.",
+				"{{ $labels.instance }}, $deployment, and no pass has ended.$verdicts",
 		},
 		// The alert names no replica, because the leader may change.
 		{

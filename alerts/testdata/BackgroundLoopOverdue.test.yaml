@@ -20,7 +20,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, loop: sweep}
             exp_annotations:
               summary: The background loop sweep of deployment prod is overdue.
-              description: For at least 5m, the loop sweep of deployment prod has been overdue. A replica leads, but no pass starts, or none ends. If it is a scheduled job that your service no longer has, end this alert with `leader-exporter jobs remove`.
+              description: For at least 5m, the loop sweep of deployment prod has been overdue. A due time has passed, and no successful pass is recorded for it.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   - name: work may be ten minutes late, and later by two passes while one runs
     interval: 1m
@@ -207,3 +207,21 @@ tests:
       - {series: 'leader_job_state{loop="invoices", verdict="ok"}', values: '_ 1 stale _x5 1 stale _x6 1 stale _x4 1 stale'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertname="BackgroundLoopOverdue"}[1h])', eval_time: 12m, exp_samples: []}
+  - name: a job that only standbys know may be an hour late
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="new"}', values: '-3601x7'}
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="c", loop="new"}', values: '0x7'}
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="a-second-later"}', values: '-3600x7'}
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="withdrawn"}', values: '-3601x4 stale'}
+      # These standbys cannot read the table.
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="stage", instance="b", loop="new"}', values: '-3601x7'}
+      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="stage", instance="a", loop="new"}', values: '900x7'}
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="stored"}', values: '-3601x7'}
+      - {series: 'leader_job_state{deployment="prod", instance="x", loop="stored", verdict="paused"}', values: '1x7'}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (count_over_time(ALERTS{alertname="BackgroundLoopOverdue", alertstate="firing"}[1h]))
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{deployment="prod", loop="new"}', value: 3}
+          - {labels: '{deployment="prod", loop="a-second-later"}', value: 2}

@@ -72,3 +72,23 @@ tests:
         exp_samples:
           - {labels: '{loop="late"}', value: 3}
           - {labels: '{loop="older"}', value: 5}
+  - name: the work already has a ticket
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="failing"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="failing"}', values: '0x16'}
+      - {series: 'ALERTS{deployment="prod", loop="failing", alertname="BackgroundLoopFailing", alertstate="firing"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="overdue"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="overdue"}', values: '0x16'}
+      - {series: 'ALERTS{deployment="prod", loop="overdue", alertname="BackgroundLoopOverdue", alertstate="firing"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="only-pending"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="only-pending"}', values: '0x16'}
+      - {series: 'ALERTS{deployment="prod", loop="only-pending", alertname="BackgroundLoopOverdue", alertstate="pending"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_running{deployment="stage", instance="a", loop="overdue"}', values: '1x16'}
+      - {series: 'plexsphere_background_loop_ticks_total{deployment="stage", instance="a", loop="overdue"}', values: '0x16'}
+    promql_expr_test:
+      - expr: sum by (deployment, loop) (count_over_time(ALERTS{alertname="BackgroundLoopStalled", alertstate="firing"}[1h]))
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{deployment="prod", loop="only-pending"}', value: 1}
+          - {labels: '{deployment="stage", loop="overdue"}', value: 1}

@@ -4,6 +4,8 @@
 #     --evaluation-interval=30s --group-wait=30s --group-by=deployment
 # In PromQL, "and" and "unless" bind more tightly than "or". "0 *" keeps the labels of a series, with the value 0.
 # No alert needs ALERTS in order to fire. That series only mutes.
+# The series background_leader_planned_downtime is optional, and no program exports it. Record it yourself, with the
+# deployment's labels: while it is 1, the alerts that read it are silent. See "Planned downtime" in docs/alerts.md.
 groups:
   # The alerts that page.
   - name: background-leader
@@ -339,11 +341,19 @@ groups:
             last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[1m10s])
             or last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s])
           ) < last_over_time(plexsphere_background_loop_timeout_seconds[1m10s])
+          # This alert begins anew with each pass, so it yields to the two that outlast a change of leader.
+          unless on (deployment, loop)
+            ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopOverdue",alertstate="firing"}
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: A pass of the background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} hangs.
-          description: For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ $labels.deployment }}, and no pass has ended.
+          description: |-
+            For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ $labels.deployment }}, and no pass has ended.
+            {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
+              {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
+                {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
+              {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopStalled.md
       # A worker keeps failing, but too slowly to use up its restarts.
       - alert: BackgroundWorkerFailing
@@ -400,7 +410,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} fails.
-          description: For at least 10m, most or all passes of the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} have failed. If it is a scheduled job, `leader-exporter jobs` shows its last error.
+          description: |-
+            The loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has failed. For at least 10m, no pass has succeeded since, or more have failed than succeeded. If it is a scheduled job, `leader-exporter jobs` shows its last error.
+            {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
+              {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
+                {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
+              {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
       # Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.
       - alert: BackgroundLoopOverdue
@@ -436,6 +451,10 @@ groups:
             )
             # Only a replica knows how long a run may take.
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s]) == 1
+            # Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times 1m.
+            or time() - min by (deployment, loop) (plexsphere_background_loop_first_due_timestamp_seconds)
+              > 60 * 60
+            unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)
           )
           # After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
           unless on (deployment, loop) (
@@ -456,7 +475,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
-          description: For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A replica leads, but no pass starts, or none ends. If it is a scheduled job that your service no longer has, end this alert with `leader-exporter jobs remove`.
+          description: |-
+            For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A due time has passed, and no successful pass is recorded for it.
+            {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
+              {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
+                {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
+              {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
+            {{- if printf `last_over_time(plexsphere_background_loop_due_timestamp_seconds{deployment=%[1]q,loop=%[2]q}[1m10s])` (or $labels.deployment "") (or $labels.loop "") | query | not }}
+              {{- with printf `last_over_time(plexsphere_background_loop_running{deployment=%[1]q,loop=%[2]q}[1m10s])` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `instance` }} The standby {{ first . | label `instance` }} has the job, but the leader does not.
+              {{- else }} No scraped replica has the job. If your service no longer has it, end this alert with `leader-exporter jobs remove`.{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   # Series for the dashboards and for an objective. No alert needs them.
   - name: background-leader-records

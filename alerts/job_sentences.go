@@ -1,0 +1,39 @@
+package alerts
+
+import "slices"
+
+// These sentences say where to look for a job. Like the others in sentences.go, they need a query, so Grafana's alerts
+// lack them. They put no name into a command, because the names of jobs and schemas come from a stranger.
+
+// verdictSentences names the exporter's verdict on the job in up to five schemas, problems first.
+func verdictSentences(p Params) string {
+	if p.Format == FormatGrafana {
+		return ""
+	}
+	labels := slices.Concat(p.GroupBy, []string{"loop"})
+	query := "label_replace(group by (datname, schemaname, election, verdict) (" +
+		series(p, "leader_job_state", nil, labels) + `), "fine", "1", "verdict", "ok|running|paused")`
+	return "\n{{- range $i, $_ := " + printf(query, labels) + " | query" +
+		" | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}" +
+		"\n  {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }}," +
+		"\n    {{- with label `election` . }} election {{ . }},{{ end }}" +
+		" the exporter calls the job {{ label `verdict` . }}." +
+		"\n  {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}"
+}
+
+// whoHasItSentence is empty if the leader has the job. It suggests removing the job only if no replica has it.
+func whoHasItSentence(p Params, fill func(string) string) string {
+	if p.Format == FormatGrafana {
+		return ""
+	}
+	labels := slices.Concat(p.GroupBy, []string{"loop"})
+	replicasWith := func(gauge string) string {
+		selector := series(p, "plexsphere_background_loop_"+gauge, nil, labels)
+		return printf("last_over_time("+selector+"["+fill(recent.text())+"])", labels) + " | query"
+	}
+	return "\n{{- if " + replicasWith("due_timestamp_seconds") + " | not }}" +
+		"\n  {{- with " + replicasWith("running") + " | sortByLabel `instance` }}" +
+		" The standby {{ first . | label `instance` }} has the job, but the leader does not." +
+		"\n  {{- else }} No scraped replica has the job. If your service no longer has it, end this alert with " +
+		"`leader-exporter jobs remove`.{{ end }}{{ end }}"
+}
