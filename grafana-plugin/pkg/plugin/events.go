@@ -60,20 +60,13 @@ func lockChanges(before, now []exporter.Lock, at time.Time) (rows []eventRow) {
 
 func idOf(lock exporter.Lock) lockID { return lockID{lock.Target, lock.Datname, lock.Lock} }
 
-// same reports whether a lock is unchanged. It ignores the waiters and the age of the heartbeat.
+// same reports whether a lock is in the same term, and an event would describe it in the same words.
 func same(a, b exporter.Lock) bool {
-	normalize := func(lock exporter.Lock) exporter.Lock {
-		lock.At, lock.Waiters, lock.LeaderlessSince = nil, nil, nil
-		if lock.Holder != nil {
-			holder := *lock.Holder
-			holder.HeartbeatAgeSeconds = nil
-			lock.Holder = &holder
-		}
-		return lock
+	if reflect.DeepEqual(a.At, b.At) {
+		a.Error = b.Error // without a new poll, the error changes only in the age of the last one
 	}
-	// Without a new poll, compare only verdict and doubt, because the error contains the age of the last poll.
-	return a.Verdict == b.Verdict && a.Doubt == b.Doubt &&
-		(reflect.DeepEqual(a.At, b.At) || reflect.DeepEqual(normalize(a), normalize(b)))
+	return stateOf(a) == stateOf(b) && (a.Holder == nil || b.Holder == nil ||
+		reflect.DeepEqual(a.Holder.TermStart, b.Holder.TermStart))
 }
 
 // stateOf returns a description of the lock's state.

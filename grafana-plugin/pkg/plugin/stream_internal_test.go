@@ -53,6 +53,10 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 		held = lock + `"held", "at": "2026-12-01T10:00:01Z", "holder": {"pid": 1, "application_name": "a"}}]`
 		aged = lock + `"held", "at": "2026-12-01T10:00:09Z", "waiters": 2,
 			"holder": {"pid": 1, "application_name": "a", "heartbeat_age_seconds": 8}}]`
+		detailed = lock + `"held", "at": "2026-12-01T10:00:09.1Z", "labels": {"team": "x"},
+			"holder": {"pid": 1, "application_name": "a", "visible": true, "usename": "app"}}]`
+		again = lock + `"held", "at": "2026-12-01T10:00:09.2Z",
+			"holder": {"pid": 1, "application_name": "a", "term_start": "2026-12-01T10:00:09.2Z"}}]`
 		other   = lock + `"held", "at": "2026-12-01T10:00:10Z", "holder": {"pid": 2, "application_name": "b"}}]`
 		doubted = lock + `"held", "doubt": "silent", "at": "2026-12-01T10:00:10Z",
 			"holder": {"pid": 2, "application_name": "b"}}]`
@@ -121,6 +125,12 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 				"a term begins and ends between two polls", aged, "[" + short + "," + first + "]", "held by a",
 				[]string{"term backend 3 got the lock", "term backend 3 no longer holds the lock"},
 				heartbeat + exporter.PollInterval,
+			},
+			{"details change that no event names", detailed, "[" + short + "," + first + "]", "held by a", nil, 0},
+			{
+				"a gets the lock again", again, "[" + short + "," + first + "]", "held by a",
+				[]string{"lock held by a (backend 1)"},
+				0,
 			},
 			{
 				"b leads", other, "[" + second + "," + short + "," + ended + "]", "held by b",
