@@ -127,6 +127,9 @@ func addedLabels(expr string) (labels []string) {
 	for _, match := range regexp.MustCompile(`, "(\w+)", "[^"]*", "\w*", "[^"]*"\s*\)`).FindAllStringSubmatch(expr, -1) {
 		labels = append(labels, match[1])
 	}
+	for _, match := range regexp.MustCompile(`count_values\("(\w+)"`).FindAllStringSubmatch(expr, -1) {
+		labels = append(labels, match[1])
+	}
 	return labels
 }
 

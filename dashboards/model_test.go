@@ -151,6 +151,11 @@ func allQueries(tb testing.TB) []dashboardQuery {
 	return all
 }
 
+// countsMoreNames reports whether the query has a result only if a panel has no room for all names of faults.
+func (q dashboardQuery) countsMoreNames() bool {
+	return strings.Contains(q.expr, `count_values("more"`)
+}
+
 // interpolate replaces the variables with their values, as Grafana does.
 func interpolate(expr string, values map[string]string) string {
 	pairs := make([]string, 0, 2*len(values))

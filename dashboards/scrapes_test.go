@@ -110,7 +110,7 @@ func TestEveryQueryAnswersAtEachScrapeInterval(t *testing.T) {
 	atEachScrapeInterval(t, nil, func(t *testing.T, scrape int) []any {
 		t.Helper()
 		var checks []any
-		for _, q := range allQueries(t) {
+		for _, q := range slices.DeleteFunc(allQueries(t), dashboardQuery.countsMoreNames) {
 			expr, step := q.inGrafana(t, "5m", time.Second)
 			times := []string{"10m", "10m15s", "10m45s"}
 			if step == "60s" && !q.instant { // Grafana aligns a graph to its step

@@ -118,7 +118,7 @@ func TestLongPanelsAgreeWithRecordedTerms(t *testing.T) {
 func (d *demo) requireAnswers(t *testing.T, from, to time.Time) {
 	t.Helper()
 	values := variablesFor("demo", from, to, time.Second)
-	for _, q := range allQueries(t) {
+	for _, q := range slices.DeleteFunc(allQueries(t), dashboardQuery.countsMoreNames) {
 		if q.where == "deployment.json: Scheduled jobs: Last success" {
 			continue // the demo's job may not have been due yet
 		}

@@ -21,9 +21,10 @@ func orUnknown(exprs ...string) string {
 	return strings.Join(append(exprs, answer(unknown, "vector(-1)")), "\nor on ()\n")
 }
 
-// leaderName answers for each election, faults first. The label prefix introduces an election that has a name.
+// leaderName answers for each election, faults first. The label prefix introduces an election that has a name. The
+// letters of more than four answers would be too small.
 func leaderName() string {
-	return fmt.Sprintf(`sort(label_replace(%s, "prefix", "$1: ", "election", "(.+)"))`, orUnknown(firstOf(
+	return fmt.Sprintf(`sort(bottomk(4, label_replace(%s, "prefix", "$1: ", "election", "(.+)")))`, orUnknown(firstOf(
 		answer("several leaders", "0 * ("+claims()+" > 1)"),
 		answer("leader without the lock", withoutTheLock()),
 		answer("no leader", withoutLeader()),
@@ -68,7 +69,7 @@ func numberOfOverdueLoops() string {
 	return fmt.Sprintf("sum by (deployment) (%s > bool %s)", lateness(), grace)
 }
 
-func overdueNames() string {
+func overdueNames() []query {
 	return namesOrNone("loop", lateness()+" > "+grace, onLeader("due_timestamp_seconds"))
 }
 
@@ -100,16 +101,27 @@ func noReplica() string { return "absent(" + selector("plexsphere_background_lea
 
 // failingNames names the work that fails, in the labels loop and worker. While unwatched has a result, it adds the note
 // and does not say "none".
-func failingNames(note, unwatched string) string {
-	return orUnknown(
-		fmt.Sprintf("0 * group by (loop, worker) (%s)\nor %s", failures(), answer(note, "-"+unwatched)),
-		answer("none", "group("+reportsFailures()+")"))
+func failingNames(note, unwatched string) []query {
+	first, more := limitNames("loop, worker", failures())
+	names := orUnknown(first+"\nor "+answer(note, "-"+unwatched), answer("none", "group("+reportsFailures()+")"))
+	return []query{instantQuery("{{loop}}{{worker}}{{answer}}", names), more}
 }
 
-func alertNames() string { return namesOrNone("alertname", firingAlerts(), hasRules()) }
+func alertNames() []query { return namesOrNone("alertname", firingAlerts(), hasRules()) }
 
 // namesOrNone answers with the label of each fault. It says "none" only if the evidence has a result.
-func namesOrNone(label, faults, evidence string) string {
-	return orUnknown(
-		answerFrom(label, fmt.Sprintf("0 * count by (%s) (%s)", label, faults)), answer("none", "group("+evidence+")"))
+func namesOrNone(label, faults, evidence string) []query {
+	first, more := limitNames(label, faults)
+	names := orUnknown(answerFrom(label, first), answer("none", "group("+evidence+")"))
+	return []query{instantQuery("{{answer}}", names), more}
+}
+
+// mostNames is how many names a list has room for, beside a note and the number of the other names.
+const mostNames = 6
+
+// limitNames returns up to mostNames of the faults, by these labels, and a query that counts the rest, if there is one.
+func limitNames(labels, faults string) (first string, more query) {
+	names := fmt.Sprintf("group by (%s) (%s)", labels, faults)
+	return fmt.Sprintf("0 * topk(%d, %s)", mostNames, names),
+		instantQuery("and {{more}} more", fmt.Sprintf(`0 * count_values("more", count(%s) - %d > 0)`, names, mostNames))
 }

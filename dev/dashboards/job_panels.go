@@ -11,23 +11,17 @@ func jobsPanel() *dashboard.PanelBuilder {
 	labels := []label{
 		{"loop", "Job", 0}, {"election", "Election", 120}, {"datname", "Database", 120}, {"schemaname", "Schema", 120},
 	}
-	b := panel{
-		title:   "Scheduled jobs",
-		missing: "No exporter reports jobs: there are none, or it is too old, has \"jobs: none\", or is not scraped.",
+	return panel{
+		title: "Scheduled jobs", missing: "-",
 		description: "Each scheduled job according to the database, with problems first. \"interrupted\" means that a run " +
 			"did not end. The next run of a paused job is not before the end of its pause. A row without a job says " +
 			"what the exporter cannot show; its status page has the details.",
 	}.table(
 		labels,
-		column{title: "State", query: jobState(), states: append(jobNotes(), jobStates()...), sorts: true, width: 190},
+		column{title: "State", query: jobState(), states: append(jobNotes(), jobStates()...), sorts: true},
 		column{
 			title: "Last success", query: jobTime("last_success"), unit: units.DatetimeISO, missing: "none seen", width: 170,
 		},
 		column{title: "Next due", query: jobTime("due"), unit: units.DatetimeISO, width: 170},
 	)
-	// Grafana would repeat the text of the empty table in each empty cell.
-	for _, l := range labels {
-		b.OverrideByName(l.title, []dashboard.DynamicConfigValue{{Id: "noValue", Value: "-"}})
-	}
-	return b
 }

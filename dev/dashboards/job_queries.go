@@ -14,6 +14,7 @@ func jobsIn(matcher string) string {
 }
 
 // jobState is the worst of the jobStates that an exporter reports for each job. Series without a job are jobNotes.
+// There is always a row, because Grafana 12 shows no text in an empty table.
 func jobState() string {
 	var states []string
 	for _, s := range jobStates() {
@@ -23,7 +24,8 @@ func jobState() string {
 	return nameDefaultElection(jobs) + fmt.Sprintf(`
 or (max by (datname, schemaname) (%s) == 0) - 2
 or (max by (datname, schemaname) (%s) == 0) - 1
-or 0 * max(%s > 0)`,
+or 0 * max(%s > 0)
+or on () vector(-3)`,
 		selector("leader_jobs_readable"), selector("leader_jobs_attempts_readable"), selector("leader_jobs_omitted"))
 }
 

@@ -20,11 +20,28 @@ func (p panel) stat() *dashboard.PanelBuilder {
 	return p.newBuilder("stat").Options(p.statOptions()).Decimals(0)
 }
 
-// answers shows the name of each series in large letters: green for the value 1, red for 0, and otherwise grey.
-func (p panel) answers() *dashboard.PanelBuilder {
-	p.unit, p.states = units.NoUnit, []state{{0, "", red}, {1, "", green}}
+// statRows is like stat, with one row for each of several series. In a grid, their names would be too small.
+func (p panel) statRows() *dashboard.PanelBuilder {
 	options := p.statOptions()
+	options.Orientation = common.VizOrientationHorizontal
+	options.Text = &common.VizTextDisplayOptions{TitleSize: new(14.0)}
+	return p.stat().Options(options)
+}
+
+// answers shows the name of each series in large letters: green for the value 1, red for 0, and otherwise grey.
+func (p panel) answers() *dashboard.PanelBuilder { return p.answersOfSize(nil) }
+
+// list is like answers, in letters of a fixed size. Grafana would shrink six names to 5 pixels.
+func (p panel) list() *dashboard.PanelBuilder {
+	p.description += fmt.Sprintf(" The panel shows up to %d names, and how many more there are.", mostNames)
+	return p.answersOfSize(&common.VizTextDisplayOptions{ValueSize: new(13.0)}) // eight rows fit
+}
+
+func (p panel) answersOfSize(size *common.VizTextDisplayOptions) *dashboard.PanelBuilder {
+	p.unit, p.states = units.NoUnit, []state{{0, "", red}, {1, "", green}}
+	options := panel{}.statOptions() // the answers of all queries form one list
 	options.TextMode, options.Orientation = common.BigValueTextModeName, common.VizOrientationHorizontal
+	options.Text = size
 	return p.newBuilder("stat").Options(options)
 }
 
@@ -117,7 +134,7 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 			expr: nameDefaultElection(c.query), instant: true, format: prometheus.PromQueryFormatTable,
 		})
 	}
-	b := p.newBuilder("table").Options(table.NewOptions()).
+	b := p.newBuilder("table").Options(table.NewOptions()).Custom(map[string]any{"minWidth": minColumnWidth}).
 		ColorScheme(colorMode(dashboard.FieldColorModeIdThresholds)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}})
 	order, names, hidden := map[string]int{}, map[string]string{}, map[string]bool{"Time": true}

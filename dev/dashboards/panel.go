@@ -90,6 +90,9 @@ func (m colorMode) Build() (dashboard.FieldColor, error) {
 	return color, nil
 }
 
+// minColumnWidth applies to columns without a width. With Grafana's 150 pixels, the widest tables scroll sideways.
+const minColumnWidth = 130
+
 // column is one query of a table.
 type column struct {
 	title    string
@@ -101,7 +104,7 @@ type column struct {
 	states   []state
 	// missing is the text for a missing value. Empty means unknown.
 	missing string
-	width   int // in pixels; 0 means a share of the remaining width, at least 150
+	width   int // in pixels; 0 means a share of the remaining width, at least minColumnWidth
 }
 
 // label is a table column for a label of the query result. Without a title, the column is hidden.

@@ -16,7 +16,7 @@ func leadersPanel() *dashboard.PanelBuilder {
 		description: "How many replicas claim to lead: 1 in normal operation. The panel also shows if the claims " +
 			"contradict the lock. It can be red for a few check intervals during a handover. If Prometheus scrapes " +
 			"only the exporter, a holder that leads counts as one leader, and a second one goes unnoticed.",
-	}.stat()
+	}.statRows()
 }
 
 func objectivePanel() *dashboard.PanelBuilder {
@@ -56,8 +56,11 @@ func termPanel() *dashboard.PanelBuilder {
 }
 
 func sessionPanel() *dashboard.PanelBuilder {
+	// Grafana 12 shows no text in an empty table, so the text gets a row.
+	const orNote = `
+or on () label_replace(vector(NaN), "target", "the lock is free, or its holder is unknown", "", "")`
 	return panel{
-		title: "Session that holds the lock", missing: "the lock is free, or its holder is unknown",
+		title: "Session that holds the lock",
 		description: "The backend that holds the lock in PostgreSQL. \"Foreign\" means that its application_name is not an " +
 			"expected one. Without details, the exporter's role lacks pg_read_all_stats.",
 	}.table(
@@ -69,12 +72,12 @@ func sessionPanel() *dashboard.PanelBuilder {
 			{"datname", "", 0},
 			{"lock", "", 0},
 		},
-		column{title: "PID", query: perHolder("leader_lock_holder_pid", "usename"), unit: units.NoUnit, width: 80},
+		column{title: "PID", query: perHolder("leader_lock_holder_pid", "usename") + orNote, unit: units.NoUnit, width: 80},
 		column{
 			title: "Started", query: "1000 * " + perLock("leader_lock_holder_backend_start_timestamp_seconds"),
 			unit: units.DatetimeISO, width: 170,
 		},
-		column{title: "Details", query: perLock("leader_lock_holder_visible"), states: visibleState(), width: 70},
+		column{title: "Details", query: perLock("leader_lock_holder_visible"), states: visibleState(), width: 80},
 		column{title: "Foreign", query: foreign(), states: foreignState(), width: 95},
 	)
 }

@@ -68,6 +68,7 @@ func loopStates() []state {
 // jobNotes returns the states of jobState that say what the exporter cannot show.
 func jobNotes() []state {
 	return []state{
+		{-3, `No exporter reports jobs: there are none, or it is too old, has "jobs: none", or is not scraped.`, grey},
 		{-2, "cannot read the jobs", grey},
 		{-1, "cannot see failures", grey},
 		{0, "too many jobs to list", grey},

@@ -12,7 +12,7 @@ import { healthy, states } from './states.mjs';
 const read = (name) => JSON.parse(readFileSync(name, 'utf8'));
 const boards = [read('../dashboards/deployment.json'), read('../dashboards/fleet.json')];
 const golden = (name) => read(`pkg/plugin/testdata/${name}.golden`).frames.map(grafana.dataFrameFromJSON);
-const cells = (rows, ...titles) => rows.map((row) => titles.map((title) => row[title]).join(', ')).join('; ');
+const cells = (rows, ...titles) => rows.map((row) => titles.flatMap((title) => row[title] ?? []).join(', ')).join('; ');
 const only = (prefix, input) => input.filter((one) => one.series.startsWith(prefix));
 
 async function open(titles, input, hasRules = false) {

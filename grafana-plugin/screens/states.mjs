@@ -14,7 +14,8 @@ export const healthy = {
   'Overdue work': 'none (green)',
   'Firing alerts': 'none (green)',
   'Current term': 'a, yes (green)',
-  'Scheduled jobs': 'No exporter reports jobs: there are none, or it is too old, has "jobs: none", or is not scraped.',
+  'Scheduled jobs':
+    'No exporter reports jobs: there are none, or it is too old, has "jobs: none", or is not scraped. (grey)',
   'fleet: failing work, in the table': 'none (green), 0 (plain)',
   'fleet: all, with one leader': '1 (plain), 1 (plain)',
   'fleet: none, several, not scraped, no lock': '0 (green), 0 (green), 0 (green), 0 (green)',
@@ -71,6 +72,9 @@ const failing = (name) => ({
   'Failing work': `${name} (red)`,
   'fleet: failing work, in the table': `${name} (red), 1 (red)`,
 });
+
+const six = ['archive', 'backup', 'cleanup', 'digest', 'export', 'invoices'];
+const sixInRed = six.map((name) => `${name} (red)`).join(', ');
 
 export const states = {
   healthy: {},
@@ -175,6 +179,12 @@ export const states = {
     given: { failures: { backup: 3 }, jobs: { audit: 'ok', backup: 'failing' } },
     ...failing('backup'),
     'Scheduled jobs': 'backup, failing (red); audit, ok (green)',
+  },
+  'six failing jobs': {
+    given: { jobs: Object.fromEntries(six.map((name) => [name, 'failing'])) },
+    'Failing work': sixInRed,
+    'fleet: failing work, in the table': `${sixInRed}, 6 (red)`,
+    'Scheduled jobs': six.map((name) => `${name}, failing (red)`).join('; '),
   },
   'a job that crashes its process': {
     given: { jobs: { backup: 'interrupted' } },

@@ -5,7 +5,7 @@ const filter = { targets: ['$target'], databases: ['$database'], locks: ['$lock'
 const query = (queryType, more = {}) => ({ refId: 'A', datasource, queryType, ...filter, ...more });
 
 const faultsFirst = { id: 'sortBy', options: { sort: [{ field: 'leads', desc: true }] } }; // Grafana: true < false
-const table = { custom: { filterable: true } };
+const table = { custom: { filterable: true, minWidth: 130 } }; // with 150 pixels, tables would scroll sideways
 const override = (name, id, value) => ({ matcher: { id: 'byName', options: name }, properties: [{ id, value }] });
 // The columns of a table, each with its width in pixels. 0 means a share of the remaining width.
 const columns = (widths) => ({
@@ -17,11 +17,11 @@ const columns = (widths) => ({
 const currentColumns = columns({
   target: 100,
   datname: 100,
-  lock: 180,
+  lock: 170,
   verdict: 90,
   holder: 0,
   term_start: 170,
-  waiters: 80,
+  waiters: 90,
   error: 0,
   leads: 70,
   doubt: 100,
@@ -41,15 +41,15 @@ const termColumns = columns({
 const jobColumns = columns({
   name: 0,
   state: 100,
-  failures: 80,
-  last_success: 150,
-  next_due: 150,
-  paused_until: 150,
+  failures: 90,
+  last_success: 158,
+  next_due: 158,
+  paused_until: 158,
   replica: 110,
-  target: 90,
+  target: 80,
   datname: 100,
   schema: 90,
-  lock: 160,
+  lock: 140,
 });
 const stat = {
   graphMode: 'none',
