@@ -3,9 +3,10 @@
 import { createInterface } from 'node:readline';
 
 import { dashboard } from '../scripts/dashboard.mjs';
-import { allPanels, display, grafana } from './display.mjs';
+import { allPanels, openBrowser } from './browser.mjs';
 
 const panels = allPanels(dashboard());
+const browser = await openBrowser(Date.now() / 1000);
 const print = (entries) => console.log(JSON.stringify(Object.fromEntries(entries)));
 
 // present reduces a panel to what it says about the current state.
@@ -21,9 +22,8 @@ function present({ type, title }, shown) {
 print(panels.map(({ title, targets: [{ queryType, stat }] }) => [title, { queryType, stat }]));
 for await (const line of createInterface({ input: process.stdin })) {
   const answers = JSON.parse(line);
-  const shown = panels.map(async (panel) => {
-    const frames = (answers[panel.title].frames ?? []).map(grafana.dataFrameFromJSON);
-    return [panel.title, present(panel, await display(panel, frames))];
-  });
-  print(await Promise.all(shown));
+  const answered = panels.map((panel) => ({ ...panel, frames: answers[panel.title].frames ?? [] }));
+  const { shown } = await browser.draw(answered);
+  print(panels.map((panel) => [panel.title, present(panel, shown[panel.title])]));
 }
+await browser.close();

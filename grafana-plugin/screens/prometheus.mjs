@@ -5,8 +5,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-import { display, grafana } from './display.mjs';
-
 /** The time range ends after this many seconds. */
 export const now = 600;
 const steps = Array.from({ length: now / 60 }, (_, i) => 60 * (i + 1));
@@ -65,15 +63,14 @@ function evaluate(targets, input, hasRules) {
 
 // framesOf imitates Grafana's data source for Prometheus, most of which runs in the server.
 function framesOf({ refId, format, legendFormat }, samples) {
-  const frame = (rows, columns, value) =>
-    grafana.createDataFrame({
-      refId,
-      fields: [
-        { name: 'Time', type: 'time', values: rows.map(({ time }) => time) },
-        ...columns.map((name) => ({ name, type: 'string', values: rows.map(({ labels }) => labels[name] ?? '') })),
-        { type: 'number', values: rows.map((row) => row.value), ...value },
-      ],
-    });
+  const frame = (rows, columns, value) => ({
+    refId,
+    fields: [
+      { name: 'Time', type: 'time', values: rows.map(({ time }) => time) },
+      ...columns.map((name) => ({ name, type: 'string', values: rows.map(({ labels }) => labels[name] ?? '') })),
+      { type: 'number', values: rows.map((row) => row.value), ...value },
+    ],
+  });
   if (format === 'table') {
     const columns = new Set(samples.flatMap(({ labels }) => Object.keys(labels)));
     return frame(samples, [...columns], { name: `Value #${refId}` });
@@ -85,13 +82,10 @@ function framesOf({ refId, format, legendFormat }, samples) {
   });
 }
 
-/** show returns for each list of panels what they display, by title. */
-export function show(lists, input, { hasRules = true } = {}) {
+/** answer returns the lists of panels again, and gives each panel the answers to its queries as frames. */
+export function answer(lists, input, { hasRules = true } = {}) {
   const targets = lists.flat().flatMap((panel) => panel.targets);
   const samples = evaluate(targets, input, hasRules);
-  const entry = async (panel) => {
-    const frames = panel.targets.flatMap((target) => framesOf(target, samples.get(target)));
-    return [panel.title, await display(panel, frames)];
-  };
-  return Promise.all(lists.map(async (panels) => Object.fromEntries(await Promise.all(panels.map(entry)))));
+  const frames = (panel) => panel.targets.flatMap((target) => framesOf(target, samples.get(target)));
+  return lists.map((panels) => panels.map((panel) => ({ ...panel, frames: frames(panel) })));
 }

@@ -1,19 +1,34 @@
 // What a person sees on the dashboards. pkg/plugin/screen_test.go has the states of the plugin's dashboard.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import test from 'node:test';
+import test, { after } from 'node:test';
 
 import { dashboard } from '../scripts/dashboard.mjs';
+import { allPanels, firstScreen, openBrowser } from './browser.mjs';
 import { always, deployment, never } from './deployment.mjs';
-import { allPanels, display, firstScreen, grafana } from './display.mjs';
-import { series, show } from './prometheus.mjs';
+import { answer, now, series } from './prometheus.mjs';
 import { healthy, states } from './states.mjs';
 
 const read = (name) => JSON.parse(readFileSync(name, 'utf8'));
 const boards = [read('../dashboards/deployment.json'), read('../dashboards/fleet.json')];
-const golden = (name) => read(`pkg/plugin/testdata/${name}.golden`).frames.map(grafana.dataFrameFromJSON);
+const golden = (name) => read(`pkg/plugin/testdata/${name}.golden`).frames;
 const cells = (rows, ...titles) => rows.map((row) => titles.flatMap((title) => row[title] ?? []).join(', ')).join('; ');
 const only = (prefix, input) => input.filter((one) => one.series.startsWith(prefix));
+
+const browser = await openBrowser(now);
+after(() => browser.close());
+
+// show draws one list of panels after the other, and returns for each what the panels show. All texts must be legible.
+async function show(lists, input, options) {
+  const screens = [];
+  for (const panels of answer(lists, input, options)) {
+    screens.push(await browser.draw(panels));
+  }
+  assert.deepEqual(screens.flatMap(({ faults }) => faults), []);
+  return screens.map(({ shown }) => shown);
+}
+
+const display = async (panel, frames) => (await browser.draw([{ ...panel, frames }])).shown[panel.title];
 
 async function open(titles, input, hasRules = false) {
   const [shown] = await show([allPanels(boards[0]).filter(({ title }) => titles.includes(title))], input, { hasRules });
@@ -24,11 +39,10 @@ for (const [name, { given, ...differences }] of Object.entries(states)) {
   test(`first screens: ${name}`, async () => {
     const [one, fleet] = await show(boards.map(firstScreen), deployment(given), given);
     const rows = fleet['Who leads'];
-    const jobs = one['Scheduled jobs'];
     const shown = {
       ...one,
       'Current term': cells(one['Current term'], 'Holder', 'Leads'),
-      'Scheduled jobs': Array.isArray(jobs) ? cells(jobs, 'Job', 'State') : jobs,
+      'Scheduled jobs': cells(one['Scheduled jobs'], 'Job', 'State'),
       'fleet: failing work, in the table': `${fleet['Failing work']}, ${cells(rows, 'Failing')}`,
       'fleet: all, with one leader': fleet.Deployments,
       'fleet: none, several, not scraped, no lock': fleet['Deployments without exactly one leader'],
@@ -74,6 +88,23 @@ test('without replicas, failing jobs show beside a note', async () => {
   const input = [...alone(), ...deployment({ labels: { deployment: 'whole' } })];
   const [fleet] = await show([firstScreen(boards[1])], input, { hasRules: false });
   assert.equal(fleet['Failing work'], 'loops and workers of some deployments are not watched (grey)');
+});
+
+// Prometheus chooses the six names.
+test('beyond six names, a list counts the rest', async () => {
+  const some = (count, verdict) => Array.from({ length: count }, (_, i) => [`${verdict}-${i}`, verdict]);
+  const jobs = Object.fromEntries([...some(9, 'failing'), ...some(7, 'overdue')]);
+  const alerts = ['Missing', 'Multiple', 'Gap', 'Overlap', 'Phantom', 'Flapping', 'HeartbeatStale'].map((name) =>
+    series('ALERTS', { deployment: 'prod', alertname: `BackgroundLeader${name}`, alertstate: 'firing' }, 1)
+  );
+  const input = [...only('leader_', deployment({ jobs })), ...alerts];
+  const screens = await show(boards.map(firstScreen), input, { hasRules: false });
+  for (const shown of screens) {
+    assert.match(shown['Failing work'], /^loops [\w ]+ \(grey\), (failing-\d \(red\), ){6}and 3 more \(red\)$/);
+    assert.match(shown['Overdue work'], /^(overdue-\d \(red\), ){6}and 1 more \(red\)$/);
+    assert.match(shown['Firing alerts'], /^(Background\w+ \(red\), ){6}and 1 more \(red\)$/);
+  }
+  assert.equal(screens[0]['Scheduled jobs'].length, 16);
 });
 
 test('an exhausted worker fails, and so does a loop whose alert fires', async () => {
@@ -132,6 +163,21 @@ test('an election without a leader comes first', async () => {
   assert.equal(cells(terms, 'Election', 'Holder'), 'mail, nobody; default, a');
 });
 
+test('four elections are legible, and "Leader" shows no more', async () => {
+  const election = (name, more) => deployment({ labels: { election: name }, ...more });
+  const led = ['backup', 'index', 'mail'].flatMap((name) => election(name));
+  const four = [...led, ...election('usage', { terms: { a: never } })];
+  const [{ Leader }] = await show([firstScreen(boards[0])], four, { hasRules: false });
+  assert.equal(Leader, 'backup: a (green), index: a (green), mail: a (green), usage: no leader (red)');
+  const [ofFive] = await open(['Leader'], [...election('audit'), ...four]);
+  assert.match(ofFive, /^(\w+: a \(green\), ){3}usage: no leader \(red\)$/);
+});
+
+test('the table of the session says why it has none', async () => {
+  const [rows] = await open(['Session that holds the lock'], deployment({ terms: { a: never } }));
+  assert.equal(cells(rows, 'Target'), 'the lock is free, or its holder is unknown');
+});
+
 test('timelines survive rollouts', async () => {
   const terms = Object.fromEntries([...'abcdefghij'].map((name, i) => [name, [60 * i, 60 * i + 61]]));
   const gone = series('plexsphere_background_leader', { deployment: 'prod', instance: 'gone' }, (t) =>
@@ -175,7 +221,7 @@ test('failures are not green, and numbers are not rounded away', async () => {
   assert.deepEqual(results, { ok: 'green', lost: 'yellow', error: 'red', panic: 'dark-red' });
   assert.deepEqual([polls, share], [{ 'auth, db': 'red' }, { 'no holder': 'orange' }]);
   assert.equal(cells(loops, 'Loop', 'Failed'), 'b, 998 (red); a, 0 (plain)');
-  assert.equal(cells(totals, 'New terms', 'No holder'), `${(1499).toLocaleString()}, 1.5 mins`);
+  assert.equal(cells(totals, 'New terms', 'No holder'), '1,499, 1.5 mins');
 });
 
 test("the plugin's dashboard lists faults first, and gives each holder a colour", async () => {
@@ -201,8 +247,15 @@ test("the plugin's dashboard colours the state of each job, and shows names as t
   ]);
 });
 
+test("the plugin's dashboard is legible", async () => {
+  const panels = firstScreen(dashboard()).map((panel) => ({ ...panel, frames: golden(panel.targets[0].queryType) }));
+  const { faults } = await browser.draw(panels);
+  assert.deepEqual(faults, ['Jobs: "of a newer exporter" is cut off']); // no real state is so long
+});
+
+// This includes the tables that no test draws.
 test('no table scrolls sideways in a window of 1366 pixels', () => {
-  const [page, gutter, flexibleColumn] = [1366 - 32, 8, 150];
+  const [page, gutter, padding] = [1366 - 32, 8, 18];
   const tooWide = [];
   for (const board of [...boards, dashboard()]) {
     for (const { type, title, gridPos, fieldConfig, transformations = [] } of allPanels(board)) {
@@ -210,8 +263,9 @@ test('no table scrolls sideways in a window of 1366 pixels', () => {
       const columns = include?.names ?? Object.keys(indexByName);
       const properties = (fieldConfig.overrides ?? []).flatMap((one) => one.properties);
       const fixed = properties.filter(({ id }) => id === 'custom.width');
+      const flexibleColumn = fieldConfig.defaults.custom?.minWidth ?? 150;
       const width = fixed.reduce((sum, { value }) => sum + value, flexibleColumn * (columns.length - fixed.length));
-      const room = ((page + gutter) * gridPos.w) / 24 - gutter;
+      const room = ((page + gutter) * gridPos.w) / 24 - gutter - padding;
       if (type === 'table' && width > room) {
         tooWide.push(`${board.title}, ${title}: ${width} of ${room} pixels`);
       }

@@ -1,41 +1,60 @@
 package plugin_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/grafana/grafana-plugin-sdk-go/backend"
 )
 
-// openDashboard returns a function that refreshes the plugin's dashboard for one database. Its result has the words and
-// colours of each panel, as Grafana's display code computes them.
-func openDashboard(t *testing.T, url, database string) (refresh func() map[string]string) {
-	t.Helper()
-	node := exec.CommandContext(t.Context(), "node", "../../screens/plugin.mjs")
+// screen is a script that draws the plugin's dashboard in Chromium.
+type screen struct {
+	queries map[string]struct{ QueryType, Stat string } // by the title of the panel
+
+	mu      sync.Mutex
+	answers *json.Encoder // guarded by mu
+	printed *json.Decoder // guarded by mu
+}
+
+// sharedScreen starts one script for all tests, because that takes seconds. It ends when this process closes its input.
+//
+//nolint:gochecknoglobals // all tests share it
+var sharedScreen = sync.OnceValues(func() (*screen, error) {
+	node := exec.CommandContext(context.Background(), "node", "../../screens/plugin.mjs")
 	node.Stderr = os.Stderr
 	in, inErr := node.StdinPipe()
 	out, outErr := node.StdoutPipe()
 	if err := errors.Join(inErr, outErr, node.Start()); err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
-	t.Cleanup(func() { _ = node.Wait() })
-	printed := json.NewDecoder(out)
-	var queries map[string]struct{ QueryType, Stat string }
-	if err := printed.Decode(&queries); err != nil {
-		t.Fatalf("%v; make test-plugin installs the Node.js modules", err)
+	s := &screen{answers: json.NewEncoder(in), printed: json.NewDecoder(out)}
+	return s, s.printed.Decode(&s.queries)
+})
+
+// openDashboard returns a function that refreshes the plugin's dashboard for one database. Its result has the words and
+// colours of each panel, as Grafana's components draw them.
+func openDashboard(t *testing.T, url, database string) (refresh func() map[string]string) {
+	t.Helper()
+	s, err := sharedScreen()
+	if err != nil {
+		t.Fatalf("%v; make test-plugin installs Chromium and the Node.js modules", err)
 	}
 	d := instance(t, backend.DataSourceInstanceSettings{URL: url})
 	return func() (shown map[string]string) {
 		answers := make(map[string]backend.DataResponse)
-		for title, q := range queries {
+		for title, q := range s.queries {
 			answers[title] = ask(t, d, q.QueryType, fmt.Sprintf(`{"stat": %q, "databases": [%q]}`, q.Stat, database), recent())
 		}
-		if err := errors.Join(json.NewEncoder(in).Encode(answers), printed.Decode(&shown)); err != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if err := errors.Join(s.answers.Encode(answers), s.printed.Decode(&shown)); err != nil {
 			t.Fatal(err)
 		}
 		return shown
