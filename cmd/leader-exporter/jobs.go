@@ -124,7 +124,7 @@ func (c *jobsCommand) advice(ctx context.Context, err error) string {
 	const codeReadOnly = "25006"
 	refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
 	switch {
-	case errors.Is(err, schedule.ErrRunning) && c.stored.State == jobtable.Overdue:
+	case errors.Is(err, schedule.ErrRunning) && c.stored.MayHang:
 		return "; it " + console.LongRun(c.stored)
 	case isRefusal && refusal.Code == codeReadOnly && c.isStandby(ctx):
 		return ": the server is a hot standby: connect to the primary"

@@ -182,6 +182,10 @@ func TestPageCommandAPIAndMetricsHaveOneVerdict(t *testing.T) {
 			s.runs(often, "3h")
 			execIn(s.T, s.db, "UPDATE plexsphere_schedule_attempts SET began = now()")
 		}, "running", "unsure", "true"},
+		"hanging in a retry": {func(s service) {
+			s.runs(often, "17m")
+			execIn(s.T, s.db, "UPDATE plexsphere_schedule_attempts SET failures = 1, error_at = began")
+		}, "failing", "bad", "true"},
 		"failing":               {func(s service) { s.start(rarely, fails); s.runOnce() }, "failing", "bad", `\w+`},
 		"hanging":               {func(s service) { s.runs(often, "17m") }, "overdue", "bad", "true"},
 		"crashing":              {service.crashes, "failing", "bad", "false"},
@@ -213,7 +217,8 @@ func TestPageCommandAPIAndMetricsHaveOneVerdict(t *testing.T) {
 				card = `good troubled">.*api-1 leads.*</h2>\s*<p class="trouble">1 job has a problem`
 			}
 			e.awaitMatch(t, "/", `(?s)`+title+`.*`+card+`.*<tr class="`+row.color+`">.*<strong>`+row.state+`</strong>`)
-			if name == "hanging" {
+			if name == "hanging" || name == "hanging in a retry" {
+				wantJobs(t, exitOK, "if it hangs, restart the replica api-1", file)
 				wantJobs(t, exitFailed, "if it hangs, restart the replica api-1", file, "run", "invoices")
 			}
 		})

@@ -61,6 +61,7 @@ type Job struct {
 	PausedUntil time.Time // zero unless it is paused now
 
 	IsRunning bool          // as far as the second table tells, so not on a replica of an earlier release
+	MayHang   bool          // the run has lasted far beyond the following due time
 	Began     time.Time     // the last attempt
 	Took      time.Duration // zero if that has no end
 	Replica   string
@@ -91,10 +92,12 @@ func (j *Job) judge(a attempt, termGoesOn bool, now time.Time) {
 		j.PausedUntil = a.pausedUntil
 	}
 	hasFailed := HasFailed(j.NextDue, a.due, j.ErrorAt, j.Failures)
-	switch j.IsRunning = hasNoEnd && termGoesOn; {
+	j.IsRunning = hasNoEnd && termGoesOn
+	j.MayHang = j.IsRunning && j.runsTooLong(now)
+	switch {
 	case !j.PausedUntil.IsZero():
 		j.State = Paused
-	case j.IsRunning && !hasFailed && j.runsTooLong(now), !j.IsRunning && j.waitsTooLong(a, hasNoEnd, now):
+	case j.MayHang && !hasFailed, !j.IsRunning && j.waitsTooLong(a, hasNoEnd, now):
 		j.State = Overdue
 	case hasFailed:
 		j.State = Failing

@@ -255,7 +255,7 @@ func workScenarios() []scenario {
 				"BackgroundLoopFailing", "warning",
 				map[string]string{"loop": loop},
 				"The background loop actions-timeout of deployment failing fails.",
-				"For at least 1m, most or all passes of the loop actions-timeout of deployment failing have failed. ",
+				"The loop actions-timeout of deployment failing has failed. For at least 1m, no pass has succeeded since, ",
 			}},
 			inject: breakLoop("panic"),
 			heal:   whole("BackgroundLoopFailing"),

@@ -83,7 +83,7 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	switch {
 	case j.State == jobtable.Paused:
 		Printf(&details, "  paused until %s\n", Time(j.PausedUntil))
-	case j.State == jobtable.Overdue && j.IsRunning:
+	case j.MayHang:
 		Printf(&details, "  %s\n", LongRun(j))
 	}
 	if j.Error != "" || !j.ErrorAt.IsZero() {
@@ -94,7 +94,7 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	return details.String()
 }
 
-// LongRun says what to do about a run that is overdue.
+// LongRun says what to do about a run that may hang.
 func LongRun(j jobtable.Job) string {
 	return fmt.Sprintf("has run since %s: if it hangs, restart the replica %s", Time(j.Began), j.Replica)
 }
