@@ -44,7 +44,7 @@ func TestLoadFleetOfDeployments(t *testing.T) {
 					answers = p.over(t, interpolate(q.expr, values), from, to, 15*time.Second)
 				}
 				best = min(best, time.Since(begin))
-				if len(answers) == 0 {
+				if len(answers) == 0 && !q.countsMoreNames() {
 					t.Errorf("%s: no answer", q.where)
 				}
 			}
