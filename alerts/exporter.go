@@ -39,10 +39,10 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 				  (last_over_time(leader_lock_foreign_holder{lock="background-leader"}[$recent])) == 1` +
 				unlessElectionMissing,
 			wait:    afterPage,
-			summary: "A replica of $election leads, but an unexpected session holds the lock.",
+			summary: "An unexpected session holds the lock of $election.",
 			description: "For at least $wait, {{ $value }} session with an unexpected application_name has held the lock in " +
-				"database {{ $labels.datname }} of target {{ $labels.target }}, $election. Either this session belongs to the " +
-				"leader, or the exporter watches the wrong database.$holder",
+				"database {{ $labels.datname }} of target {{ $labels.target }}, $election. It may be a replica with a new name " +
+				"or another program, or the exporter watches the wrong database.$holder",
 		},
 		// Users choose the job name and address of the exporter, so the rule identifies it by its metrics.
 		{

@@ -71,8 +71,8 @@ func TestPageNamesTheDatabaseWithOtherLabels(t *testing.T) {
         exp_alerts:
           - exp_labels: {severity: critical, namespace: a}
             exp_annotations:
-              summary: No replica leads the background work of namespace a.
-              description: 'For at least 2m, no replica of namespace a has led. Replicas that Prometheus scrapes: 0.
+              summary: A database of namespace a has no leader.
+              description: 'For at least 2m, a database of namespace a has had no leader.
                 Database accounts has lost its leader. The lock is free.'
               runbook_url: https://wiki.example.org/BackgroundLeaderMissing.md
 `

@@ -84,17 +84,20 @@ func missing() alert {
 		expr: "max by (deployment, election) (" + indent(unled+`
 			# Or leaders keep crashing: none has lasted `+survival.text()+` within the last $window. The value is -1.
 			or (`+indent(crashing())+`)
-			# Or no replica is scraped, and one database has lost its leader, whatever the others do.
+			# Or no replica is scraped, and one database has lost its leader, whatever the others do. The value is -2.
 			or (`+indent(lostLeader+`
-			unless on (deployment, election) plexsphere_background_leader`)+")") + `)
+			unless on (deployment, election) plexsphere_background_leader`)+") - 2") + `)
 			# Not during planned downtime, or for $wait after it.
 			unless on (deployment) max_over_time(background_leader_planned_downtime[$wait:$step]) == 1`,
-		window:  "max(48 CI, 4 S)",
-		wait:    takeover,
-		summary: "No replica leads the background work of $election.",
+		window: "max(48 CI, 4 S)",
+		wait:   takeover,
+		summary: "{{ if eq $value -2.0 }}A database of $election has no leader.\n" +
+			"{{- else }}No replica leads the background work of $election.{{ end }}",
 		description: "{{ if eq $value -1.0 -}}\n" +
 			"For at least $wait, no leader of $election has lasted " + survival.text() + ". The leaders may keep crashing, " +
 			"or the leader is new after an outage.\n" +
+			"{{- else if eq $value -2.0 -}}\n" +
+			"For at least $wait, a database of $election has had no leader.\n" +
 			"{{- else -}}\n" +
 			"For at least $wait, no replica of $election has led. Replicas that Prometheus scrapes: {{ $value }}.\n" +
 			"{{- end }}$databases$waiting$failure",

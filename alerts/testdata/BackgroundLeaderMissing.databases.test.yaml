@@ -164,8 +164,8 @@ tests:
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
           - exp_labels: {severity: critical, deployment: down}
             exp_annotations:
-              summary: No replica leads the background work of deployment down.
-              description: 'For at least 2m, no replica of deployment down has led. Replicas that Prometheus scrapes: 0. Database accounts has lost its leader. The exporter cannot ask the database (reason: connect).'
+              summary: A database of deployment down has no leader.
+              description: 'For at least 2m, a database of deployment down has had no leader. Database accounts has lost its leader. The exporter cannot ask the database (reason: connect).'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
           - exp_labels: {severity: critical, deployment: unused}
             exp_annotations:
@@ -179,6 +179,6 @@ tests:
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
           - exp_labels: {severity: critical, deployment: prod}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod.
-              description: 'For at least 2m, no replica of deployment prod has led. Replicas that Prometheus scrapes: 0. Database accounts has lost its leader. The lock is free. Database orders has lost its leader. The lock is held by psql.'
+              summary: A database of deployment prod has no leader.
+              description: 'For at least 2m, a database of deployment prod has had no leader. Database accounts has lost its leader. The lock is free. Database orders has lost its leader. The lock is held by psql.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md

@@ -58,7 +58,7 @@ groups:
               unless on (deployment, election)
                 changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[4m]) > 0
             )
-            # Or no replica is scraped, and one database has lost its leader, whatever the others do.
+            # Or no replica is scraped, and one database has lost its leader, whatever the others do. The value is -2.
             or (
               max by (deployment, election, datname) (
                 leader_lock_led{lock="background-leader"}
@@ -70,17 +70,21 @@ groups:
               ) == 0
               and on (deployment, election, datname) last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) > 0
               unless on (deployment, election) plexsphere_background_leader
-            )
+            ) - 2
           )
           # Not during planned downtime, or for 2m after it.
           unless on (deployment) max_over_time(background_leader_planned_downtime[2m:15s]) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: No replica leads the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
+          summary: |-
+            {{ if eq $value -2.0 }}A database of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has no leader.
+            {{- else }}No replica leads the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.{{ end }}
           description: |-
             {{ if eq $value -1.0 -}}
             For at least 2m, no leader of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 1m. The leaders may keep crashing, or the leader is new after an outage.
+            {{- else if eq $value -2.0 -}}
+            For at least 2m, a database of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has had no leader.
             {{- else -}}
             For at least 2m, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has led. Replicas that Prometheus scrapes: {{ $value }}.
             {{- end }}
@@ -261,9 +265,9 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} leads, but an unexpected session holds the lock.
+          summary: An unexpected session holds the lock of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
-            For at least 5m, {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. Either this session belongs to the leader, or the exporter watches the wrong database.
+            For at least 5m, {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. It may be a replica with a new name or another program, or the exporter watches the wrong database.
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
               {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
