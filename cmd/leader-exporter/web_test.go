@@ -112,6 +112,9 @@ func TestTermsReadsFromAProtectedExporter(t *testing.T) {
 	if code, _, _ := command(t, "terms", address); code != exitFailed {
 		t.Errorf("exit code %d without a certificate and a password", code)
 	}
+	if _, _, problem := command(t, "terms", "--url="+e.url); !strings.Contains(problem, "set --url to https://") {
+		t.Errorf("without TLS: %s", problem)
+	}
 }
 
 // Kubernetes can probe an exporter that requires a password and a client certificate. It has neither.

@@ -76,6 +76,8 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		hint := "is this a leader-exporter?"
 		if response.StatusCode == http.StatusUnauthorized {
 			hint = "set --http.config.file to a file with the right basic_auth"
+		} else if response.StatusCode == http.StatusBadRequest && response.TLS == nil {
+			hint = "if the exporter uses TLS, set --url to https://…"
 		}
 		var problem Problem
 		_ = decoder.Decode(&problem)                                       // another server may not return JSON
