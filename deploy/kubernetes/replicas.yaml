@@ -38,7 +38,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           env:
-            # With connect_timeout=5, an attempt to connect ends within one check interval.
+            # Add connect_timeout=5 to this URL, so that an attempt to connect ends within one check interval.
             - name: DATABASE_URL
               valueFrom:
                 secretKeyRef: {name: api, key: database-url}
