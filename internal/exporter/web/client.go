@@ -73,18 +73,7 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	defer response.Body.Close()
 	decoder := json.NewDecoder(io.LimitReader(response.Body, int64(q.Limit)*maxTermBytes))
 	if response.StatusCode != http.StatusOK {
-		hint := "is this a leader-exporter?"
-		if response.StatusCode == http.StatusUnauthorized {
-			hint = "set --http.config.file to a file with the right basic_auth"
-		} else if response.StatusCode == http.StatusBadRequest && response.TLS == nil {
-			hint = "if the exporter uses TLS, set --url to https://…"
-		}
-		var problem Problem
-		_ = decoder.Decode(&problem)                                       // another server may not return JSON
-		if q.Gaps && strings.HasPrefix(problem.Error, "parameter gaps:") { // every earlier release refuses it
-			problem.Error = "this exporter is too old for --gaps: upgrade it, or read its file with --history.path"
-		}
-		return TermsResponse{}, fmt.Errorf("%s: %s", response.Status, cmp.Or(problem.Error, hint))
+		return TermsResponse{}, refusal(response, decoder, q)
 	}
 	var page struct {
 		Terms [status.MaxTerms]*Term // the decoder ignores further elements of an array, but would let a slice grow
@@ -100,4 +89,20 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		}
 	}
 	return terms, nil
+}
+
+// refusal explains a response whose status is not 200. The decoder reads its body.
+func refusal(response *http.Response, decoder *json.Decoder, q history.Query) error {
+	hint := "is this a leader-exporter?"
+	if response.StatusCode == http.StatusUnauthorized {
+		hint = "set --http.config.file to a file with the right basic_auth"
+	} else if response.StatusCode == http.StatusBadRequest && response.TLS == nil {
+		hint = "if the exporter uses TLS, set --url to https://…"
+	}
+	var problem Problem
+	_ = decoder.Decode(&problem)                                       // another server may not return JSON
+	if q.Gaps && strings.HasPrefix(problem.Error, "parameter gaps:") { // every earlier release refuses it
+		problem.Error = "this exporter is too old for --gaps: upgrade it, or read its file with --history.path"
+	}
+	return fmt.Errorf("%s: %s", response.Status, cmp.Or(problem.Error, hint))
 }
