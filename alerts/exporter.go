@@ -41,8 +41,8 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 			wait:    afterPage,
 			summary: "An unexpected session holds the lock of $election.",
 			description: "For at least $wait, {{ $value }} session with an unexpected application_name has held the lock in " +
-				"database {{ $labels.datname }} of target {{ $labels.target }}, $election. It may be a replica with a new name " +
-				"or another program, or the exporter watches the wrong database.$holder",
+				"database {{ $labels.datname }} of target {{ $labels.target }}, $election. It may belong to a renamed replica " +
+				"or to another program. The exporter may also watch the wrong database.$holder",
 		},
 		// Users choose the job name and address of the exporter, so the rule identifies it by its metrics.
 		{

@@ -267,7 +267,7 @@ groups:
         annotations:
           summary: An unexpected session holds the lock of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
-            For at least 5m, {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. It may be a replica with a new name or another program, or the exporter watches the wrong database.
+            For at least 5m, {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. It may belong to a renamed replica or to another program. The exporter may also watch the wrong database.
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
               {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
