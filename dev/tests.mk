@@ -24,7 +24,7 @@ folders_with = $(shell cd ./$2 && grep -rlE --include='*_test.go' --exclude-dir=
 
 # Runs the parts one after another, also with -j.
 in_order = set -e; for part in $1; do $(MAKE) $$part; done
-# Runs two parts at the same time.
+# Runs two parts at a time. When one ends, the next in the list starts.
 together = $(TIMED) $(MAKE) -j 2 --output-sync=target $1
 # Runs a part with the lowest priority.
 %-behind:
@@ -57,17 +57,17 @@ test-quick:
 test-lint:
 	@$(TIMED) $(MAKE) lint-root
 
-.PHONY: test-faults-and-rules all-faults all-rules
+# Each of these takes one processor. So the other stays free for the faults, and takes the next part when they end.
+COMPUTING = test-rules-behind test-rules-3-behind test-simulated-behind
+$(COMPUTING): export GOMAXPROCS = 1
+
+.PHONY: test-faults-and-rules all-faults
 test-faults-and-rules:
-	+@$(call together,all-faults all-rules-behind)
+	+@$(call together,all-faults $(COMPUTING))
 
 all-faults:
 	+@$(call in_order,test-faults test-chaos test-ha)
 	+@$(call together,test-soak test-waiting)
-
-# One processor stays free for the faults.
-all-rules:
-	+@export GOMAXPROCS=1; $(call in_order,test-rules test-rules-3 test-simulated)
 
 .PHONY: test-versions-and-plugin all-versions all-compiling
 test-versions-and-plugin:
