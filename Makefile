@@ -126,7 +126,7 @@ golden: generate ## Also update the expected output of tests; review the diff li
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -count=1 -run '^TestFramesMatchGoldenFiles$$' \
 		./pkg/plugin -update
 
-# The benchmarks take about 40 minutes. Run nothing else on the machine. See docs/performance.md.
+# Run nothing else on the machine while the benchmarks run. See docs/performance.md.
 BENCH = dev/bench
 BENCH_NEEDS = prometheus-sql-exporter prometheus-postgres-exporter
 # For example: make bench BENCH_FLAGS='-update ../../docs/performance.md'
