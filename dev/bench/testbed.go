@@ -25,7 +25,7 @@ const (
 	ours             = "leader-exporter"
 	sqlExporter      = "sql_exporter"
 	postgresExporter = "postgres_exporter"
-	releaseCommit    = "a23ae78"
+	releaseCommit    = "b20a4c6"
 	releasePrefix    = "release "
 	released         = releasePrefix + releaseCommit
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// deployment has the URLs of an exporter, and of the leader that it watches.
-type deployment struct{ exporter, replica string }
+// deployment has the URLs of an exporter, of the leader that it watches, and of a standby in another database.
+type deployment struct{ exporter, replica, standby string }
 
 // deploy builds both commands, puts them and apidiff on the PATH, and starts them.
 func deploy(t *testing.T) deployment {
@@ -38,7 +38,19 @@ func deploy(t *testing.T) deployment {
 	await(t, d.exporter+"/metrics", `\nleader_lock_led{.*} 1`)
 	await(t, d.exporter+"/metrics", `\nleader_job_last_success_timestamp_seconds{`)
 	await(t, d.replica+"/metrics", `\nplexsphere_background_loop_last_success_timestamp_seconds{.*} [1-9]`)
+	d.standby = serveStandby(t)
 	return d
+}
+
+// serveStandby starts a replica with a job that no leader has had, which one metric needs.
+func serveStandby(t *testing.T) (url string) {
+	t.Helper()
+	db := pgtest.Database(t)
+	_, err := db.Connect(t).Exec(t.Context(), "SELECT pg_advisory_lock(1886156915, 1)")
+	must(t, err)
+	url, _ = serve(t, "env", "PLEXSPHERE_DSN="+db.DSN, "plexsphere-demo", "replica")
+	await(t, url+"/metrics", `\nplexsphere_background_loop_first_due_timestamp_seconds{`)
+	return url
 }
 
 func serve(t *testing.T, args ...string) (url string, stop func()) {

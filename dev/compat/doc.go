@@ -10,6 +10,8 @@
 //	metrics.txt            the metrics of the exporter and of a replica, with their types
 //	alerts.txt, files.txt  the names of rules, and shipped paths
 //	history, terms.jsonl   a history file, and what the command terms printed for it
+//	terms-gaps.jsonl       the same with --gaps; add it by hand
+//	locks.txt              the fields that the command locks printed as JSON, with their types; add it by hand
 //	rules.yaml             the shipped alert rules; the first two releases lack this file
 //	schedule.sql           the tables of scheduled jobs; add it by hand, with pg_dump, when their format changes
 //	jobs.jsonl             what the command jobs printed for these tables; add it by hand too

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -15,9 +16,9 @@ import (
 
 const keepAll = "--history.retention=200y"
 
-func printTerms(t *testing.T, source string) string {
+func printTerms(t *testing.T, flags ...string) string {
 	t.Helper()
-	return run(t, ".", "leader-exporter", "terms", source, keepAll, "--limit=0", "--output=json")
+	return run(t, ".", append([]string{"leader-exporter", "terms", keepAll, "--limit=0", "--output=json"}, flags...)...)
 }
 
 // recordHistory lets an exporter watch three holders of both kinds of key. The last terms have no end.
@@ -45,6 +46,9 @@ func checkHistory(t *testing.T, release string) {
 	path, original, want := t.TempDir()+"/history", read(t, release, "history"), read(t, release, "terms.jsonl")
 	write(t, path, original)
 	requireTerms(t, want, printTerms(t, "--history.path="+path))
+	if withGaps, err := os.ReadFile(release + "/terms-gaps.jsonl"); err == nil {
+		requireTerms(t, string(withGaps), printTerms(t, "--history.path="+path, "--gaps"))
+	}
 	if read(t, path) != original {
 		t.Error("the command terms has changed the file")
 	}

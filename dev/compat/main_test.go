@@ -39,6 +39,7 @@ func TestCompatWithEachRelease(t *testing.T) {
 			t.Run("history", func(t *testing.T) { checkHistory(t, release) })
 			t.Run("schedule", func(t *testing.T) { checkSchedule(t, release) })
 			t.Run("jobs", func(t *testing.T) { checkJobs(t, release) })
+			t.Run("locks", func(t *testing.T) { checkLocks(t, release) })
 			t.Run("examples", func(t *testing.T) { checkExamples(t, release) })
 		})
 	}

@@ -21,8 +21,9 @@ func record(t *testing.T, d deployment) (folder string) {
 			files += name + "\n"
 		}
 	}
+	metrics := get(t, d.exporter+"/metrics") + get(t, d.replica+"/metrics") + get(t, d.standby+"/metrics")
 	for name, list := range map[string][]string{
-		"metrics.txt": matches(`^# TYPE (.*)`, get(t, d.exporter+"/metrics")+get(t, d.replica+"/metrics")),
+		"metrics.txt": matches(`^# TYPE (.*)`, metrics),
 		"alerts.txt":  matches(`- (?:alert|record): "?([\w:]+)`, run(t, ".", "leader-exporter", "rules")),
 		"files.txt":   matches(`^((?:alerts|api|dashboards|deploy)/.*\.(?:ya?ml|json|alloy)|docs/runbooks/.*)$`, files),
 	} {

@@ -15,7 +15,7 @@ import (
 )
 
 // releases returns the commits of the releases that have the guard, the latest first.
-func releases() []string { return []string{"a23ae78", "d6e2bae", "5bc919b", "1969adb"} }
+func releases() []string { return []string{"b20a4c6", "a23ae78", "d6e2bae", "5bc919b", "1969adb"} }
 
 //go:embed replica/main.go
 var replicaSource []byte

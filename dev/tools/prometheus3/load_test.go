@@ -73,7 +73,7 @@ func deployment() testCase {
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
 		"today":   "../../../deploy/prometheus/background-leader.rules.yaml",
-		"a23ae78": "../../compat/testdata/releases/a23ae78/rules.yaml",
+		"b20a4c6": "../../compat/testdata/releases/b20a4c6/rules.yaml",
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())

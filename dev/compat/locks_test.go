@@ -1,0 +1,50 @@
+//go:build long
+
+package compat_test
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+)
+
+// checkLocks requires that the command locks prints each field that the release printed, with the same type.
+func checkLocks(t *testing.T, release string) {
+	if _, err := os.Stat(release + "/locks.txt"); err != nil {
+		t.Skip("the release has no command locks")
+	}
+	var printed any
+	must(t, json.Unmarshal([]byte(run(t, ".", "leader-exporter", "locks", "--output=json")), &printed))
+	fields := map[string]bool{}
+	addFields(fields, "", printed)
+	for _, field := range lines(read(t, release, "locks.txt")) {
+		if !fields[field] {
+			t.Errorf("%s is gone", field)
+		}
+	}
+}
+
+// addFields adds a line such as "locks.[].key string" for the value, and for each value in it.
+func addFields(fields map[string]bool, path string, value any) {
+	var kind string
+	switch value := value.(type) {
+	case map[string]any:
+		kind = "object"
+		for name, field := range value {
+			addFields(fields, path+"."+name, field)
+		}
+	case []any:
+		kind = "array"
+		for _, item := range value {
+			addFields(fields, path+".[]", item)
+		}
+	case string:
+		kind = "string"
+	case float64:
+		kind = "number"
+	case bool:
+		kind = "boolean"
+	}
+	fields[strings.TrimPrefix(path, ".")+" "+kind] = true
+}
