@@ -3,63 +3,9 @@
 package alerts_test
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 	"testing"
 )
-
-// database is one of several that an exporter watches. Its world says who leads in it.
-type database struct {
-	world
-	target, name string
-	dropped      span // the configuration names it, so its counters stay
-	unlisted     span // the same with ["*"], which forgets it
-	standby      span
-}
-
-// exporter is a process that watches several databases.
-type exporter struct {
-	instance  string
-	databases []database
-	away      span // scrapes fail
-	restarts  int  // unless it is 0
-}
-
-func (e exporter) poll(watchers []watcher, now int) {
-	if now == e.restarts {
-		clear(watchers)
-	}
-	for i, d := range e.databases {
-		d.poll(&watchers[i], now)
-	}
-}
-
-func (e exporter) export(watchers []watcher, now int, export exportFunc) {
-	for i, d := range e.databases {
-		if e.away.has(now) || d.unlisted.has(now) {
-			continue
-		}
-		rename := strings.NewReplacer("main", cmp.Or(d.target, "main"), "app", d.name)
-		d.readings = func(int) bool { return !d.dropped.has(now) && !d.standby.has(now) }
-		d.ofLock = func(_ int, export exportFunc) {
-			if !d.databaseDown.has(now) {
-				export("leader_lock_database_in_recovery", ofTarget, one(d.standby.has(now)))
-			}
-		}
-		d.exportLock(&watchers[i], now, func(name, labels string, value int) { export(name, rename.Replace(labels), value) })
-	}
-}
-
-// watching returns a deployment of which Prometheus scrapes only an exporter.
-func watching(databases ...database) world {
-	return world{exporterIs: unscraped, exporters: []exporter{{instance: "x", databases: databases}}}
-}
-
-// ledDuring returns a database with one leader for each term.
-func ledDuring(target, name string, terms ...span) database {
-	return database{target: target, name: name, world: world{replicas: []replica{{terms: terms}}}}
-}
 
 // replaced returns a database whose leader changes five times, every 45 seconds.
 func replaced(name string, from int) database {

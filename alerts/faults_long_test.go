@@ -101,7 +101,7 @@ func ticketFaults() (all []story) {
 	add("BackgroundLeaderForeignHolder", 7, nil, gauge("leader_lock_foreign_holder", ofLock, 0, 1))
 	add(exporterDown, 7, nil, nil).exporterLives = span{0, begins}
 	add("LeaderExporterTargetDown", 7, nil, nil).databaseDown = span{begins, forever}
-	add("LeaderExporterOnStandby", 7, nil, gauge("leader_lock_database_in_recovery", ofTarget, 0, 1))
+	add("LeaderExporterOnStandby", 7, nil, nil).standby = span{begins, forever}
 	add("LeaderExporterHistoryNotSaved", 7, nil, gauge("leader_exporter_history_last_save_successful", "", 1, 0))
 	add("BackgroundLoopFailing", 15, loop(0, func(now int) int { return since(now) / minute }), nil)
 	add("BackgroundLoopOverdue", 18, loop(0, never), nil)

@@ -44,9 +44,12 @@ type world struct {
 	exporterLives      span       // zero means always
 	exporters          []exporter // these watch several databases
 	databaseDown       span
+	standby            span // the exporter's server is a hot standby
+	dropped            span // the database is gone, but the exporter's configuration names it
 	stranger           span // psql has the lock
 	planned            span
 	prometheusDown     span               // it writes no staleness markers for what ends meanwhile
+	failedScrapes      span               // of all targets
 	readings           func(now int) bool // whether the exporter's reading is valid; nil means always
 	noMarkers          bool               // the samples arrive without staleness markers
 	ofReplica, ofLock  func(now int, export exportFunc)
@@ -126,56 +129,6 @@ func (w *world) exportReplica(instance string, now int, export exportFunc) {
 	}
 }
 
-// watcher is what the exporter remembers.
-type watcher struct {
-	term                                *span
-	terms, leaderless, lastGap, gapEnds int
-}
-
-func (w *world) poll(x *watcher, now int) {
-	term := w.lockTerm(now)
-	switch {
-	case w.databaseDown.has(now), now < w.exporterLives[0]:
-	case term == nil:
-		x.leaderless++
-	default:
-		// A poll sees less than the whole gap. A healthy handover does not replace a recent gap.
-		if gap := x.leaderless - 1; gap > 0 && (gap >= x.lastGap || now-x.gapEnds > 5*minute) {
-			x.lastGap, x.gapEnds = gap, now
-		}
-		x.terms += one(term != x.term)
-		x.term, x.leaderless = term, 0
-	}
-	x.terms += one(w.stranger != span{} && now == w.stranger[0])
-}
-
-const ofTarget, ofLock = `,target="main"`, `,target="main",datname="app",lock="background-leader"`
-
-func (w *world) exportLock(x *watcher, now int, export exportFunc) {
-	if w.exporterIs == unscraped || w.exporterLives != (span{}) && !w.exporterLives.has(now) {
-		return
-	}
-	term, isNew := w.lockTerm(now), w.exporterIs != gaugeOnly
-	export("leader_lock_up", ofTarget, one(!w.databaseDown.has(now)))
-	export("leader_lock_terms_total", ofLock, x.terms)
-	if isNew {
-		export("leader_lock_last_gap_seconds", ofLock, x.lastGap)
-		export("leader_lock_last_gap_end_timestamp_seconds", ofLock, x.gapEnds)
-	}
-	if !w.databaseDown.has(now) && (w.readings == nil || w.readings(now)) {
-		export("leader_lock_held", ofLock, one(term != nil || w.stranger.has(now)))
-		if isNew {
-			export("leader_lock_led", ofLock, one(term != nil))
-		}
-		if isNew && term != nil {
-			export("leader_lock_term_age_seconds", ofLock, now-term[0])
-		}
-	}
-	if w.ofLock != nil {
-		w.ofLock(now, export)
-	}
-}
-
 // recording has the samples of each series by their time.
 type recording map[string]map[int]string
 
@@ -199,6 +152,9 @@ func (w *world) record(all recording, deployment string, end int, random *rand.R
 			}
 			seen := map[string]bool{}
 			scrape(now, func(name, labels string, value int) {
+				if w.failedScrapes.has(now) {
+					return
+				}
 				series := fmt.Sprintf(`%s{deployment=%q,job=%q,instance=%q%s}`, name, deployment, job, instance, labels)
 				all.set(series, now, value)
 				seen[series] = true
