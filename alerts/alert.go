@@ -17,7 +17,6 @@ import (
 //	$labelNames  the names of these labels
 //	$unlabelled  a sentence that says so if one of these labels is missing
 //	$holder      a sentence that names the session that has the lock, if the exporter knows it
-//	$databases   the same for each database that has lost its leader, with its name, if the exporter watches several
 //	$waiting     a sentence that names the replica that waits for a transaction of an earlier leader, if one does
 //	$failure     a sentence that says why the exporter cannot ask the database, if it cannot
 //	$verdicts    a sentence for each schema in which the exporter knows the job, with its verdict
@@ -82,7 +81,7 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 		"$recent", recent.text(), "$step", step.text()).Replace(text))
 	labels := make([]string, len(p.GroupBy))
 	for i, label := range p.GroupBy {
-		labels[i] = label + " {{ $labels." + label + " }}"
+		labels[i] = label + " {{ or $labels." + label + " `(no label)` }}"
 	}
 	deployment := strings.Join(labels, ", ")
 	election := deployment
@@ -102,7 +101,6 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 			strings.Join(p.GroupBy, " or ")+", so they may belong to different installations: add it to the scrape.{{ end }}",
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
 		"$holder", holderSentence(a, p),
-		"$databases", databaseSentences(a, p, fill),
 		"$waiting", waitingSentence(p),
 		"$failure", failureSentence(a, p),
 		"$verdicts", verdictSentences(p),

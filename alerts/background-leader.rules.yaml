@@ -13,18 +13,19 @@ groups:
       # Nobody leads, or no leader lasts. A takeover needs at most 5 check intervals, and a scrape to show it.
       - alert: BackgroundLeaderMissing
         expr: |
-          max by (deployment, election) (
+          (max by (deployment, election) (
             (
               # There should be a leader, because replicas are scraped. The value is their number.
               count by (deployment, election) (count by (deployment, election, instance) (plexsphere_background_leader))
               # Or because all replicas have vanished within six hours.
               or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment) plexsphere_background_leader
-              # Or because the exporter watches the lock. Not if it reaches the primary and last saw a leader.
+              # Or because the exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) unless on (deployment, election) (
                 (
                   last_over_time(leader_lock_led{lock="background-leader"}[1h])
                   or last_over_time(leader_lock_held{lock="background-leader"}[1h])
                 ) == 1
+                and last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
                 and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 1
                 unless on (deployment, instance, target) leader_lock_database_in_recovery == 1
               )
@@ -58,47 +59,47 @@ groups:
               unless on (deployment, election)
                 changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[4m]) > 0
             )
-            # Or no replica is scraped, and one database has lost its leader, whatever the others do. The value is -2.
-            or (
-              max by (deployment, election, datname) (
-                leader_lock_led{lock="background-leader"}
-                # A server that does not answer counts as having no leader. After a failed scrape, the last value counts.
-                or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
-                  and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 0
-                or last_over_time(leader_lock_led{lock="background-leader"}[2m10s])
-                  unless on (deployment, instance, target) leader_lock_up
-              ) == 0
-              and on (deployment, election, datname) last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) > 0
-              unless on (deployment, election) plexsphere_background_leader
-            ) - 2
           )
+          # Or no replica is scraped, and one of several databases has lost its leader. Only this case has the label datname.
+          or (
+            max by (deployment, election, datname) (
+              leader_lock_led{lock="background-leader"}
+              # A server that does not answer counts as having no leader. After a failed scrape, the last value counts.
+              or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
+                and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 0
+              or last_over_time(leader_lock_led{lock="background-leader"}[2m10s])
+                unless on (deployment, instance, target) leader_lock_up
+            ) == 0
+            # Only if this database has had a leader, and so has another. An old exporter only counts the holders.
+            and on (deployment, election, datname) (
+              last_over_time(leader_lock_led_seconds_total{lock="background-leader"}[2m10s])
+              or last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
+            ) > 0
+            and on (deployment, election) count by (deployment, election) (max by (deployment, election, datname) (
+              last_over_time(leader_lock_led_seconds_total{lock="background-leader"}[10m])
+              or last_over_time(leader_lock_terms_total{lock="background-leader"}[10m])
+            ) > 0) > 1
+            unless on (deployment, election) plexsphere_background_leader
+          ))
           # Not during planned downtime, or for 2m after it.
           unless on (deployment) max_over_time(background_leader_planned_downtime[2m:15s]) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: |-
-            {{ if eq $value -2.0 }}A database of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has no leader.
-            {{- else }}No replica leads the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.{{ end }}
+          summary: No {{ if eq $value -1.0 }}lasting {{ end }}leader is seen {{ with $labels.datname }}in database {{ . }} of{{ else }}for{{ end }} deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
             {{ if eq $value -1.0 -}}
-            For at least 2m, no leader of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 1m. The leaders may keep crashing, or the leader is new after an outage.
-            {{- else if eq $value -2.0 -}}
-            For at least 2m, a database of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has had no leader.
+            For at least 2m, no leader of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 1m. The leaders may keep crashing, or the leader is new after an outage.
             {{- else -}}
-            For at least 2m, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has led. Replicas that Prometheus scrapes: {{ $value }}.
+            For at least 2m, no leader has been seen {{ with $labels.datname }}in database {{ . }} of{{ else }}for{{ end }} deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
+              {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}
             {{- end }}
-            {{- with printf `max by (datname) ( leader_lock_led{lock="background-leader",deployment=%[1]q,election=%[2]q} or 0 * last_over_time(leader_lock_terms_total{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]) and on (instance, target) last_over_time(leader_lock_up{deployment=%[1]q}[2m10s]) == 0 or last_over_time(leader_lock_led{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]) unless on (instance, target) leader_lock_up{deployment=%[1]q} ) == 0 and on (datname) last_over_time(leader_lock_terms_total{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]) > 0 and on () count(group by (datname) (last_over_time(leader_lock_terms_total{lock="background-leader",deployment=%[1]q,election=%[2]q}[2m10s]))) > 1` (or $labels.deployment "") (or $labels.election "") | query | sortByLabel `datname` }}
-              {{- range $i, $_ := . }}{{ if lt $i 10 }} Database {{ label `datname` . }} has lost its leader.
-                {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,datname=%[3]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,datname=%[3]q} == 0` (or $labels.deployment "") (or $labels.election "") (label `datname` .) | query }}
-                  {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
-              {{- else if eq $i 10 }} More databases have lost theirs.{{ end }}{{ end }}
-            {{- else }}
-            {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q} == 0` (or $labels.deployment "") (or $labels.election "") | query }}
-              {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}{{ end }}
+            {{- with printf `(leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0) and on (datname) (leader_lock_led{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0 and leader_lock_led_seconds_total{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} > 0) or on () (leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0)` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
+              {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s})) > 1` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }} Database {{ label `datname` . }}:{{ end }}
+              {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
             {{- with printf `plexsphere_background_leader_waiting{deployment=%[1]q,election=%[2]q} == 1` (or $labels.deployment "") (or $labels.election "") | query }}
               {{- with first . }} {{ label `instance` . }} has the lock, but waits for a transaction of an earlier leader.{{ end }}{{ end }}
-            {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q} == 0)` (or $labels.deployment "") | query }}
+            {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q} == 0 unless on (target) (leader_lock_terms_total{deployment=%[1]q} unless on (target) leader_lock_terms_total{deployment=%[1]q%[2]s}))` (or $labels.deployment "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
       # Several replicas claimed to lead 2m ago, and in every scrape since.
@@ -117,11 +118,12 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: Several replicas lead the background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
+          summary: Several replicas lead the background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
-            For at least 2m, {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
-            {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q} == 0` (or $labels.deployment "") (or $labels.election "") | query }}
-              {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
+            For at least 2m, {{ $value }} replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
+            {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
+              {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s})) > 1` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }} Database {{ label `datname` . }}:{{ end }}
+              {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
       # A replica claims to lead, but the exporter sees a free lock. The wait outlasts the last sample of a dead leader.
       - alert: BackgroundLeaderPhantom
@@ -134,8 +136,8 @@ groups:
         for: 2m25s
         labels: {severity: critical}
         annotations:
-          summary: A replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} claims to lead without the lock.
-          description: For at least 2m25s, {{ $value }} replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} has claimed to lead, but no session has held the lock. Either a second replica can become leader at any moment, or the exporter watches the wrong database.
+          summary: A replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} claims to lead without the lock.
+          description: For at least 2m25s, a replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} has claimed to lead, but no session has held the lock. Either a second replica can become leader at any moment, or the exporter watches the wrong database.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderPhantom.md
   # Warnings about the election, its monitoring, passes that hang, and workers.
   - name: background-leader-tickets
@@ -177,8 +179,8 @@ groups:
           )[5m:15s])
         labels: {severity: warning}
         annotations:
-          summary: The background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} had no leader for a while.
-          description: For at least {{ $value | humanizeDuration }}, no replica of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} led. That is the longest recent gap, and it has ended. A healthy handover takes at most one check interval.
+          summary: The background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} had no leader for a while.
+          description: For at least {{ $value | humanizeDuration }}, no replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} led. That is the longest recent gap, and it has ended. A healthy handover takes at most one check interval.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderGap.md
       # The longest overlap that the replicas have just seen end. The subquery keeps it for 5m.
       - alert: BackgroundLeaderOverlap
@@ -204,8 +206,8 @@ groups:
           )[5m:15s])
         labels: {severity: warning}
         annotations:
-          summary: The background work of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} had several leaders for a while.
-          description: For at least {{ $value | humanizeDuration }}, several replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} led at the same time. That is the longest recent overlap, and it has ended. Unguarded work may have run twice.
+          summary: The background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} had several leaders for a while.
+          description: For at least {{ $value | humanizeDuration }}, several replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} led at the same time. That is the longest recent overlap, and it has ended. Unguarded work may have run twice.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderOverlap.md
       # More terms have begun than a rolling restart explains: one per replica, one more, and 0.5 for rounding.
       - alert: BackgroundLeaderFlapping
@@ -220,8 +222,8 @@ groups:
           )
         labels: {severity: warning}
         annotations:
-          summary: The leader of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} changes too often.
-          description: Within the last 20m, {{ $value | printf "%.0f" }} terms have started in deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. A rolling restart causes fewer. Each handover interrupts background work.
+          summary: The leader of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} changes too often.
+          description: Within the last 20m, {{ $value | printf "%.0f" }} terms have started in deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}. A rolling restart causes fewer. Each handover interrupts background work.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderFlapping.md
       # A replica leads, but over half of a standby's checks fail. It makes one every 5 seconds.
       - alert: BackgroundLeaderStandbyFailing
@@ -233,8 +235,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Standby replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} cannot get the leader lock.
-          description: For at least 5m, most attempts of {{ $value }} replicas of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} to get the leader lock have failed. They cannot take over when the leader stops. Their logs say why.
+          summary: Standby replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} cannot get the leader lock.
+          description: For at least 5m, most attempts of {{ $value }} replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} to get the leader lock have failed. They cannot take over when the leader stops. Their logs say why.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderStandbyFailing.md
       # The holder is silent, although the server should end its session after 4 check intervals.
       - alert: BackgroundLeaderHeartbeatStale
@@ -244,56 +246,60 @@ groups:
           # Not if the exporter still counts the holder as leading: its lock has another check interval, or none.
           unless on (deployment, election, target, datname)
             last_over_time(leader_lock_led{lock="background-leader"}[2m10s]) == 1
-          unless on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
+          unless on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+          unless on (deployment, election, datname) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
           unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The session that holds the leader lock of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }} sends no heartbeats.
+          summary: The session that holds the leader lock of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} sends no heartbeats.
           description: |-
-            The session that holds the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}, sent its last heartbeat {{ $value | humanizeDuration }} ago. Its heartbeat has been overdue for at least 5m. The server should have ended the session.
+            The session that holds the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}, sent its last heartbeat {{ $value | humanizeDuration }} ago. Its heartbeat has been overdue for at least 5m. The server should have ended the session.
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
-              {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
+              {{- with first . }}
+              {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderHeartbeatStale.md
       # The holder has none of the expected application names.
       - alert: BackgroundLeaderForeignHolder
         expr: |
           max by (deployment, election, target, datname)
             (last_over_time(leader_lock_foreign_holder{lock="background-leader"}[2m10s])) == 1
-          unless on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
+          unless on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+          unless on (deployment, election, datname) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
           unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: An unexpected session holds the lock of deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}.
+          summary: An unexpected session holds the lock of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
-            For at least 5m, {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ $labels.deployment }}{{ with $labels.election }}, election {{ . }}{{ end }}. It may belong to a renamed replica or to another program. The exporter may also watch the wrong database.
+            For at least 5m, {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}. It may belong to a renamed replica or to another program. Or the exporter watches the wrong database.
             {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
-              {{- with first . }}{{ if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
+              {{- with first . }}
+              {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
       # Replicas are scraped, or an exporter was within six hours, but no exporter is now.
       - alert: LeaderExporterDown
         expr: |
           group by (deployment) (last_over_time(plexsphere_background_leader[2m10s]) or last_over_time(leader_lock_up[6h]))
           unless on (deployment) leader_lock_up
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: No exporter reports on deployment {{ $labels.deployment }}.
-          description: For at least 5m, Prometheus has not scraped an exporter that watches deployment {{ $labels.deployment }}. Nothing verifies who leads. If the exporter runs, its label deployment probably differs from that of the replicas.
+          summary: No exporter reports on deployment {{ or $labels.deployment `(no label)` }}.
+          description: For at least 5m, Prometheus has not scraped an exporter that watches deployment {{ or $labels.deployment `(no label)` }}. Nothing verifies who leads. If the exporter runs, its label deployment probably differs from that of the replicas.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterDown.md
       # No exporter can ask the server.
       - alert: LeaderExporterTargetDown
         expr: |
           max by (deployment, target) (last_over_time(leader_lock_up[2m10s])) == 0
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The exporter cannot ask the database of deployment {{ $labels.deployment }} who leads.
+          summary: The exporter cannot ask the database of deployment {{ or $labels.deployment `(no label)` }} who leads.
           description: |-
-            For at least 5m, leader_lock_up has been {{ $value }} for target {{ $labels.target }}, deployment {{ $labels.deployment }}. Nothing verifies who leads.
+            For at least 5m, leader_lock_up has been {{ $value }} for target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}. Nothing verifies who leads.
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q,target=%[2]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q,target=%[2]q} == 0)` (or $labels.deployment "") (or $labels.target "") | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
@@ -301,12 +307,12 @@ groups:
       - alert: LeaderExporterOnStandby
         expr: |
           max by (deployment, target) (last_over_time(leader_lock_database_in_recovery[2m10s])) == 1
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The exporter watches a hot standby of deployment {{ $labels.deployment }}.
-          description: For at least 5m, leader_lock_database_in_recovery has been {{ $value }} for target {{ $labels.target }}, deployment {{ $labels.deployment }}. A standby does not show the locks of the primary, so nothing verifies who leads.
+          summary: The exporter watches a hot standby of deployment {{ or $labels.deployment `(no label)` }}.
+          description: For at least 5m, leader_lock_database_in_recovery has been {{ $value }} for target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}. A standby does not show the locks of the primary, so nothing verifies who leads.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterOnStandby.md
       # The exporter cannot write its history. In a rollout, two exporters share the file for a short time.
       - alert: LeaderExporterHistoryNotSaved
@@ -315,8 +321,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: An exporter{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} cannot save its history.
-          description: For at least 5m, the exporter {{ $labels.instance }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has kept new terms only in memory. It loses them when it stops. Its status page and its log have the reason.
+          summary: An exporter{{ if and $labels.deployment }} of deployment {{ or $labels.deployment `(no label)` }}{{ end }} cannot save its history.
+          description: For at least 5m, the exporter {{ $labels.instance }}{{ if and $labels.deployment }} of deployment {{ or $labels.deployment `(no label)` }}{{ end }} has kept new terms only in memory. It loses them when it stops. Its status page and its log have the reason.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterHistoryNotSaved.md
       # No target of the job has the samples that these rules need. In 6m, they expect six or more.
       - alert: BackgroundLeaderSlowScrapes
@@ -326,13 +332,13 @@ groups:
           ) < 5
           # Not if the page has lasted all the time: replicas that keep crashing have few samples too.
           unless on (deployment)
-            count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}[6m:1m]) >= 6
+            count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[6m:1m]) >= 6
           unless on (deployment) background_leader_planned_downtime == 1
         for: 11m
         labels: {severity: warning}
         annotations:
-          summary: Prometheus scrapes the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} too rarely for the alert rules.
-          description: For at least 11m, the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ $labels.deployment }}{{ end }} has had at most {{ $value }} samples in 6m, so alerts can be late, wrong or missing. Set its scrape_interval to 1m or less, or load the rules of leader-exporter rules --scrape-interval with your interval, which can be up to 2m. If the interval is right, many scrapes fail.
+          summary: Prometheus scrapes the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ or $labels.deployment `(no label)` }}{{ end }} too rarely for the alert rules.
+          description: For at least 11m, the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ or $labels.deployment `(no label)` }}{{ end }} has had at most {{ $value }} samples in 6m, so alerts can be late, wrong or missing. Set its scrape_interval to 1m or less, or load the rules of leader-exporter rules --scrape-interval with your interval, which can be up to 2m. If the interval is right, many scrapes fail.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderSlowScrapes.md
       # A pass runs, and none ends. A self-paced loop always runs, but has no count of passes.
       - alert: BackgroundLoopStalled
@@ -350,9 +356,9 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A pass of the background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} hangs.
+          summary: A pass of the background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} hangs.
           description: |-
-            For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ $labels.deployment }}, and no pass has ended.
+            For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ or $labels.deployment `(no label)` }}, and no pass has ended.
             {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
               {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
                 {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
@@ -366,8 +372,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} keeps failing.
-          description: For at least 15m, the worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has not run for 6m without a failure.
+          summary: The worker {{ $labels.worker }} of deployment {{ or $labels.deployment `(no label)` }} keeps failing.
+          description: For at least 15m, the worker {{ $labels.worker }} of deployment {{ or $labels.deployment `(no label)` }} has not run for 6m without a failure.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerFailing.md
       # A worker has used up its restarts. The wait outlasts the last sample of a replica that is gone.
       - alert: BackgroundWorkerExhausted
@@ -376,8 +382,8 @@ groups:
         for: 3m
         labels: {severity: warning}
         annotations:
-          summary: The worker {{ $labels.worker }} of deployment {{ $labels.deployment }} has used up its restarts.
-          description: For at least 3m, plexsphere_worker_exhausted has been {{ $value }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment {{ $labels.deployment }}. Unless the service uses package background or sets RetryExhausted, the worker stays down until you restart its process.
+          summary: The worker {{ $labels.worker }} of deployment {{ or $labels.deployment `(no label)` }} has used up its restarts.
+          description: For at least 3m, plexsphere_worker_exhausted has been {{ $value }} for the worker {{ $labels.worker }} on {{ $labels.instance }}, deployment {{ or $labels.deployment `(no label)` }}. Unless the service uses package background or sets RetryExhausted, the worker stays down until you restart its process.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundWorkerExhausted.md
   # Warnings about work that is not done. They read hours of samples, so they run rarely.
   - name: background-leader-loops
@@ -412,9 +418,9 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} fails.
+          summary: The background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} fails.
           description: |-
-            The loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has failed. For at least 10m, no pass has succeeded since, or more have failed than succeeded. If it is a scheduled job, `leader-exporter jobs` shows its last error.
+            The loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} has failed. For at least 10m, no pass has succeeded since, or more have failed than succeeded. If it is a scheduled job, `leader-exporter jobs` shows its last error.
             {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
               {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
                 {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
@@ -451,6 +457,7 @@ groups:
               unless ignoring (verdict) leader_job_state{verdict!="overdue"}
               unless ignoring (lock, election, loop, verdict)
                 last_over_time(leader_jobs_attempts_readable[5m]) == 0
+              unless on (deployment, election, datname) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
             )
             # Only a replica knows how long a run may take.
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[2m10s]) == 1
@@ -464,7 +471,7 @@ groups:
             (last_over_time(plexsphere_background_loop_running[2m10s]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
             and on (deployment) (
               max_over_time(background_leader_planned_downtime[75m:1m]) == 1
-              or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}[75m])
+              or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[75m])
             )
           )
           # Not while an election has no leader, another alert names the cause, or the downtime is planned.
@@ -473,20 +480,20 @@ groups:
             ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopStalled",alertstate="firing"}
             or label_replace(ALERTS{alertname="BackgroundWorkerExhausted",alertstate="firing"}, "loop", "$1", "worker", "(.*)")
           )
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The background loop {{ $labels.loop }} of deployment {{ $labels.deployment }} is overdue.
+          summary: The background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} is overdue.
           description: |-
-            For at least 5m, the loop {{ $labels.loop }} of deployment {{ $labels.deployment }} has been overdue. A due time has passed, and no successful pass is recorded for it.
+            For at least 5m, the loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} has been overdue. A due time has passed, and no successful pass is recorded for it.
             {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
               {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
                 {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
               {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
             {{- if printf `last_over_time(plexsphere_background_loop_due_timestamp_seconds{deployment=%[1]q,loop=%[2]q}[2m10s])` (or $labels.deployment "") (or $labels.loop "") | query | not }}
               {{- with printf `last_over_time(plexsphere_background_loop_running{deployment=%[1]q,loop=%[2]q}[2m10s])` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `instance` }} The standby {{ first . | label `instance` }} has the job, but the leader does not.
-              {{- else }} No scraped replica has the job. If your service no longer has it, end this alert with `leader-exporter jobs remove`.{{ end }}{{ end }}
+              {{- else }}{{ if printf `last_over_time(plexsphere_background_leader{deployment=%[1]q}[2m10s])` (or $labels.deployment "") | query }} No scraped replica has the job.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopOverdue.md
   # Series for the dashboards and for an objective. No alert needs them.
   - name: background-leader-records
@@ -503,7 +510,7 @@ groups:
             )) > 1
             or 0 * max by (deployment, election) (
               last_over_time(plexsphere_background_leader[2m10s])
-              or ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
+              or ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
             )
           )
           unless on (deployment) max_over_time(background_leader_planned_downtime[2m:15s]) == 1

@@ -27,23 +27,28 @@ func lostLeaders(interval int) []story {
 	failing.exporters[0].away = span{10 * minute, 10*minute + interval}
 	restarted.exporters[0].restarts = 11 * minute
 
-	page := lasts(missing, interval+2*minute+15)
+	oldShop, oldDown := shop, down
+	oldShop.exporterIs, oldDown.exporterIs = gaugeOnly, gaugeOnly
+
+	const alert = missing + "accounts"
+	page := lasts(alert, interval+2*minute+15)
 	return []story{
 		{name: "two databases of one target", world: watching(shop, accounts), must: page},
 		{name: "two targets", world: watching(shop, elsewhere), must: page},
 		{name: "all databases", world: watching(ledDuring("", "postgres"), shop, accounts), must: page},
 		{name: "one of two servers is down", world: watching(shop, down), must: page},
+		{name: "the same with an old exporter", world: watching(oldShop, oldDown), must: page},
 		{name: "no leader after a failover", world: watching(shop, demoted, ledDuring("", "accounts")), must: page},
 		{name: "one of two exporters restarts", world: twice, must: page},
 		{name: "a scrape fails", world: failing, must: page},
 		{name: "a rollout in the other database", world: watching(replaced("shop", 8*minute), accounts), must: page},
 		{
 			name: "the only exporter restarts and forgets", world: restarted,
-			must: map[string]span{missing: {page[missing][0], 11 * minute}}, over: 13 * minute,
+			must: map[string]span{alert: {page[alert][0], 11 * minute}}, over: 13 * minute,
 		},
 		{
 			name: "the leader returns", world: watching(shop, ledDuring("", "accounts", span{0, begins}, span{600, forever})),
-			must: map[string]span{missing: {page[missing][0], 600}}, over: 12 * minute,
+			must: map[string]span{alert: {page[alert][0], 600}}, over: 12 * minute,
 		},
 	}
 }
@@ -69,7 +74,16 @@ func healthyDatabases() []story {
 		rolling.replicas = append(rolling.replicas,
 			replica{instance: fmt.Sprint(i), lives: span{0, term[1]}, terms: []span{term}})
 	}
+	visited := ledDuring("", "postgres")
+	visited.stranger = span{begins, begins + 20}
+	var tenants []database
+	for i := range 6 {
+		stops := begins + 30*i
+		tenants = append(tenants, ledDuring("", fmt.Sprint("tenant", i), span{0, stops}, span{stops + 30, forever}))
+	}
 	return []story{
+		{name: "psql held the key once", world: watching(shop, visited)},
+		{name: "six tenants restart in turn", world: watching(tenants...)},
 		{name: "never had a leader", world: watching(shop, ledDuring("", "postgres"), ledDuring("other", "accounts"))},
 		{name: "dropped", world: watching(shop, dropped)},
 		{name: "dropped from all databases", world: watching(shop, unlisted)},

@@ -1,13 +1,19 @@
 package alerts
 
+// electionIsMissing selects the page for a whole election. The page for one database explains nothing about the others.
+const electionIsMissing = `ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}`
+
+// unlessDatabaseMissing drops the series of each database that has its own page.
+const unlessDatabaseMissing = `
+	unless on (deployment, election, datname) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}`
+
 // unlessMissing ends the condition of an alert that would otherwise only repeat BackgroundLeaderMissing.
 const unlessMissing = `
-	unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"} ` +
-	`or background_leader_planned_downtime == 1)`
+	unless on (deployment) (` + electionIsMissing + ` or background_leader_planned_downtime == 1)`
 
-// unlessElectionMissing is the same for an alert about one election.
+// unlessElectionMissing is the same for an alert about one election in one database.
 const unlessElectionMissing = `
-	unless on (deployment, election) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
+	unless on (deployment, election) ` + electionIsMissing + unlessDatabaseMissing + `
 	unless on (deployment) background_leader_planned_downtime == 1`
 
 // exporterAlerts check the session that holds the lock, and the exporter itself.
@@ -42,7 +48,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 			summary: "An unexpected session holds the lock of $election.",
 			description: "For at least $wait, {{ $value }} session with an unexpected application_name has held the lock in " +
 				"database {{ $labels.datname }} of target {{ $labels.target }}, $election. It may belong to a renamed replica " +
-				"or to another program. The exporter may also watch the wrong database.$holder",
+				"or to another program. Or the exporter watches the wrong database.$holder",
 		},
 		// Users choose the job name and address of the exporter, so the rule identifies it by its metrics.
 		{
@@ -107,7 +113,7 @@ func slowScrapes() alert {
 			) < 5
 			# Not if the page has lasted all the time: replicas that keep crashing have few samples too.
 			unless on (deployment)
-			  count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}[$window:$(S)]) >= 6
+			  count_over_time(` + electionIsMissing + `[$window:$(S)]) >= 6
 			unless on (deployment) background_leader_planned_downtime == 1`,
 		window:  "6 S",
 		wait:    "max(132 CI, 11 S)",

@@ -26,7 +26,8 @@ func TestGrafanaCanFillInTheTexts(t *testing.T) {
 		t.Fatal(err)
 	}
 	data := map[string]any{
-		"Labels": map[string]string{"deployment": "prod"}, "Values": map[string]struct{ Value float64 }{"A": {7}},
+		"Labels": map[string]string{"deployment": "prod", "datname": "shop"},
+		"Values": map[string]struct{ Value float64 }{"A": {7}},
 	}
 	functions := template.FuncMap{"humanizeDuration": func(float64) string { return "7s" }}
 	for _, group := range file.Groups[1:] {
@@ -46,6 +47,10 @@ func TestGrafanaCanFillInTheTexts(t *testing.T) {
 			}
 			if name != "runbook_url" && rule.Title != queryFailing && !strings.Contains(out.String(), "deployment prod") {
 				t.Errorf("%s: %s does not name the deployment: %s", rule.Title, name, &out)
+			}
+			if name != "runbook_url" && rule.Title == "BackgroundLeaderMissing" &&
+				!strings.Contains(out.String(), "in database shop of deployment prod.") {
+				t.Errorf("%s does not name the database: %s", name, &out)
 			}
 		}
 	}

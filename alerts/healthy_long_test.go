@@ -58,6 +58,9 @@ func TestLongHealthyDeploymentsFireNoAlert(t *testing.T) {
 			name := fmt.Sprint("phase ", phase, " of ", interval)
 			w := rollouts(name, end)
 			w.scrape, w.noMarkers = interval, phase%5 == 4
+			if phase%7 == 6 {
+				w.replicasAre = gaugeOnly
+			}
 			stories = append(stories, story{name: name, world: w})
 		}
 		ruler{evaluation: max(30, interval)}.tell(t, end, stories)
@@ -189,4 +192,26 @@ func TestLongShortEpisodesAreFlagged(t *testing.T) {
 		}
 	}
 	ruler{evaluation: 60, only: pages + gap + overlap}.tell(t, 15*minute, stories)
+}
+
+// This is the table at the top of docs/alerts.md.
+func TestLongSumOfNoneOrTwoNotifiesByItsLength(t *testing.T) {
+	t.Parallel()
+	var stories []story
+	for _, interval := range []int{15, 60} {
+		for sign, notifies := range map[int]struct{ ticket, page string }{1: {gap, missing}, -1: {overlap, multiple}} {
+			for _, s := range []story{
+				{world: episode(sign * 3)},
+				{world: episode(sign * 8), must: map[string]span{notifies.ticket: {begins + 150, begins + 5*minute}}},
+				{
+					world: episode(sign * 5 * minute), may: []string{notifies.ticket},
+					must: map[string]span{notifies.page: {begins + 270, begins + 5*minute}},
+				},
+			} {
+				s.name, s.scrape = fmt.Sprint(notifies.ticket, interval, s.replicas[0].terms, s.replicas[1].terms), interval
+				stories = append(stories, s)
+			}
+		}
+	}
+	ruler{evaluation: 15, only: pages + gap + overlap}.tell(t, 13*minute, stories)
 }

@@ -35,7 +35,7 @@ func TestHelmTemplatePrintsRulesUnchanged(t *testing.T) {
 		chart{files{shown[1]: string(rules)}}); err != nil {
 		t.Fatal(err)
 	}
-	if printed.String() != string(rules) || !strings.Contains(printed.String(), "{{ $labels.deployment }}") {
+	if printed.String() != string(rules) || !strings.Contains(printed.String(), "{{ $labels.loop }}") {
 		t.Errorf("the chart prints\n%s", &printed)
 	}
 	if _, err := template.New("rules").Parse(string(rules)); err == nil {

@@ -21,19 +21,19 @@ func verdictSentences(p Params) string {
 		"\n  {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}"
 }
 
-// whoHasItSentence is empty if the leader has the job. It suggests removing the job only if no replica has it.
+// whoHasItSentence is empty if the leader has the job, or if no replica is scraped.
 func whoHasItSentence(p Params, fill func(string) string) string {
 	if p.Format == FormatGrafana {
 		return ""
 	}
 	labels := slices.Concat(p.GroupBy, []string{"loop"})
-	replicasWith := func(gauge string) string {
-		selector := series(p, "plexsphere_background_loop_"+gauge, nil, labels)
+	replicasWith := func(gauge string, labels []string) string {
+		selector := series(p, "plexsphere_background_"+gauge, nil, labels)
 		return printf("last_over_time("+selector+"["+fill(recent.text())+"])", labels) + " | query"
 	}
-	return "\n{{- if " + replicasWith("due_timestamp_seconds") + " | not }}" +
-		"\n  {{- with " + replicasWith("running") + " | sortByLabel `instance` }}" +
+	return "\n{{- if " + replicasWith("loop_due_timestamp_seconds", labels) + " | not }}" +
+		"\n  {{- with " + replicasWith("loop_running", labels) + " | sortByLabel `instance` }}" +
 		" The standby {{ first . | label `instance` }} has the job, but the leader does not." +
-		"\n  {{- else }} No scraped replica has the job. If your service no longer has it, end this alert with " +
-		"`leader-exporter jobs remove`.{{ end }}{{ end }}"
+		"\n  {{- else }}{{ if " + replicasWith("leader", p.GroupBy) + " }} No scraped replica has the job." +
+		"{{ end }}{{ end }}{{ end }}"
 }

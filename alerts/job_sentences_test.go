@@ -18,8 +18,7 @@ func TestTicketSaysWhereTheJobIs(t *testing.T) {
 		name    = "a\"} or up{b=\"\\ %d `{{ . }}`"
 		prefix  = "plexsphere_background_loop_"
 		overdue = "has been overdue. A due time has passed, and no successful pass is recorded for it."
-		remove  = " No scraped replica has the job. If your service no longer has it, end this alert with " +
-			"`leader-exporter jobs remove`."
+		leader  = `namespace="a",env="prod",instance="api-1"`
 	)
 	ofJob := fmt.Sprintf(`namespace="a",env="prod",loop=%q`, name)
 	input := func(metric, labels string, value int) string {
@@ -48,9 +47,14 @@ func TestTicketSaysWhereTheJobIs(t *testing.T) {
 	rules := rulesFor(t, alerts.Params{GroupBy: []string{"namespace"}, Selector: `env="prod"`}, "BackgroundLoopStalled")
 	for _, test := range []struct{ name, alert, series, end string }{
 		{
-			"removed from the code, and seen by two exporters", "Overdue",
+			"seen only by two exporters", "Overdue",
 			stored("{{ x }}", "overdue", `,instance="x"`) + stored("{{ x }}", "overdue", `,instance="y"`),
-			overdue + calls("{{ x }}", "overdue") + remove,
+			overdue + calls("{{ x }}", "overdue"),
+		},
+		{
+			"removed from the code of a scraped leader", "Overdue",
+			stored("public", "overdue", "") + input("plexsphere_background_leader", leader, 1),
+			overdue + calls("public", "overdue") + " No scraped replica has the job.",
 		},
 		{
 			"stored, but only on a standby", "Overdue",

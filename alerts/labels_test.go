@@ -59,7 +59,9 @@ func TestPageNamesTheDatabaseWithOtherLabels(t *testing.T) {
 		`namespace="a", env="test", datname="orders"`:   "0",
 		`namespace="b", env="prod", datname="accounts"`: "1",
 	} {
-		for metric, value := range map[string]string{"terms_total": "1", "up": "1", "led": led, "held": led} {
+		for metric, value := range map[string]string{
+			"terms_total": "1", "led_seconds_total": "9", "up": "1", "led": led, "held": led,
+		} {
 			tests += fmt.Sprintf("      - {series: 'leader_lock_%s{%s, lock=\"other\"}', values: %sx3}\n",
 				metric, labels, value)
 		}
@@ -69,11 +71,10 @@ func TestPageNamesTheDatabaseWithOtherLabels(t *testing.T) {
       - eval_time: 3m
         alertname: BackgroundLeaderMissing
         exp_alerts:
-          - exp_labels: {severity: critical, namespace: a}
+          - exp_labels: {severity: critical, namespace: a, datname: accounts}
             exp_annotations:
-              summary: A database of namespace a has no leader.
-              description: 'For at least 2m, a database of namespace a has had no leader.
-                Database accounts has lost its leader. The lock is free.'
+              summary: No leader is seen in database accounts of namespace a.
+              description: 'For at least 2m, no leader has been seen in database accounts of namespace a. The lock is free.'
               runbook_url: https://wiki.example.org/BackgroundLeaderMissing.md
 `
 	runTests(t, mustRules(t, alerts.Params{

@@ -47,7 +47,7 @@ func phantom() alert {
 			  ` + terms + ` > ` + terms + ` offset $(S + T)`,
 		wait:    "3 CI + 2 S + T",
 		summary: "A replica of $election claims to lead without the lock.",
-		description: "For at least $wait, {{ $value }} replica of $election has claimed to lead, but no session has held " +
+		description: "For at least $wait, a replica of $election has claimed to lead, but no session has held " +
 			"the lock. Either a second replica can become leader at any moment, or the exporter watches the wrong database.",
 	}
 }

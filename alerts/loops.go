@@ -106,7 +106,7 @@ func loopOverdue() alert {
 			# Or the database says so about a job. Without the table of attempts, a run would look like no run.
 			or max by (deployment, loop) (`+indent(verdict("overdue")+`
 			unless ignoring (lock, election, loop, verdict)
-			  last_over_time(leader_jobs_attempts_readable[`+minutes.text()+"]) == 0")+`)
+			  last_over_time(leader_jobs_attempts_readable[`+minutes.text()+"]) == 0"+unlessDatabaseMissing)+`)
 			# Only a replica knows how long a run may take.
 			unless on (deployment, loop) `+running+` == 1
 			# Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times `+minute.text()+`.
@@ -118,7 +118,7 @@ func loopOverdue() alert {
 			  (` + running + ` == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
 			  and on (deployment) (
 			    max_over_time(background_leader_planned_downtime[75m:1m]) == 1
-			    or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}[75m])
+			    or last_over_time(` + electionIsMissing + `[75m])
 			  )
 			)
 			# Not while an election has no leader, another alert names the cause, or the downtime is planned.

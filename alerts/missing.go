@@ -18,12 +18,13 @@ const unled = `
 	  count by (deployment, election) (count by (deployment, election, instance) (plexsphere_background_leader))
 	  # Or because all replicas have vanished within six hours.
 	  or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment) plexsphere_background_leader
-	  # Or because the exporter watches the lock. Not if it reaches the primary and last saw a leader.
+	  # Or because the exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
 	  or 0 * last_over_time(` + terms + `[$recent]) unless on (deployment, election) (
 	    (
 	      last_over_time(leader_lock_led{lock="background-leader"}[1h])
 	      or last_over_time(leader_lock_held{lock="background-leader"}[1h])
 	    ) == 1
+	    and last_over_time(` + terms + `[$recent])
 	    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 1
 	    unless on (deployment, instance, target) leader_lock_database_in_recovery == 1
 	  )
@@ -37,19 +38,33 @@ const unled = `
 	  and leader_lock_led{lock="background-leader"} == 1
 	)`
 
-// lostLeader has the value 0 for each database that has had a leader and has none now. Databases of one name count as
-// one, because an old primary keeps its copy. A standby and a dropped database have no leader_lock_led. Their last
-// value must not count, or it would outlast the alert's wait.
-const lostLeader = `
-	max by (deployment, election, datname) (
-	  leader_lock_led{lock="background-leader"}
-	  # A server that does not answer counts as having no leader. After a failed scrape, the last value counts.
-	  or 0 * last_over_time(` + terms + `[$recent])
-	    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 0
-	  or last_over_time(leader_lock_led{lock="background-leader"}[$recent])
-	    unless on (deployment, instance, target) leader_lock_up
-	) == 0
-	and on (deployment, election, datname) last_over_time(` + terms + `[$recent]) > 0`
+// lostLeader has the value 0 for each of several databases that has had a leader and has none now. Databases of one name
+// count as one, because an old primary keeps its copy. A standby and a dropped database have no leader_lock_led. Their
+// last value must not count, or it would outlast the alert's wait.
+//
+// If the other databases are dropped, they count until the alert without the label datname has taken over.
+func lostLeader() string {
+	return `
+		max by (deployment, election, datname) (
+		  leader_lock_led{lock="background-leader"}
+		  # A server that does not answer counts as having no leader. After a failed scrape, the last value counts.
+		  or 0 * last_over_time(` + terms + `[$recent])
+		    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 0
+		  or last_over_time(leader_lock_led{lock="background-leader"}[$recent])
+		    unless on (deployment, instance, target) leader_lock_up
+		) == 0
+		# Only if this database has had a leader, and so has another. An old exporter only counts the holders.
+		and on (deployment, election, datname) (` + indent(hadLeader(recent)) + `) > 0
+		and on (deployment, election) count by (deployment, election) (max by (deployment, election, datname) (` +
+		indent(hadLeader(grace)) + `) > 0) > 1
+		unless on (deployment, election) plexsphere_background_leader`
+}
+
+// hadLeader is above 0 for each database in which the exporter has seen a leader since its start.
+func hadLeader(window formula) string {
+	return `last_over_time(leader_lock_led_seconds_total{lock="background-leader"}[` + window.text() + `])
+		or last_over_time(` + terms + `[` + window.text() + `])`
+}
 
 // crashing has the value -1 for each election whose leaders do not survive. It is also true while the first leader
 // after a long outage is young, so a crash between two outages does not end the page.
@@ -77,29 +92,27 @@ func crashing() string {
 
 // missing pages whenever no replica is known to lead, whatever the reason.
 func missing() alert {
+	const subject = "{{ with $labels.datname }}in database {{ . }} of{{ else }}for{{ end }} $election"
 	return alert{
 		name:     "BackgroundLeaderMissing",
 		severity: critical,
 		comment:  "Nobody leads, or no leader lasts. A takeover needs at most 5 check intervals, and a scrape to show it.",
-		expr: "max by (deployment, election) (" + indent(unled+`
+		expr: "(max by (deployment, election) (" + indent(unled+`
 			# Or leaders keep crashing: none has lasted `+survival.text()+` within the last $window. The value is -1.
-			or (`+indent(crashing())+`)
-			# Or no replica is scraped, and one database has lost its leader, whatever the others do. The value is -2.
-			or (`+indent(lostLeader+`
-			unless on (deployment, election) plexsphere_background_leader`)+") - 2") + `)
+			or (`+indent(crashing())+")") + `)
+			# Or no replica is scraped, and one of several databases has lost its leader. Only this case has the label datname.
+			or (` + indent(lostLeader()) + `))
 			# Not during planned downtime, or for $wait after it.
 			unless on (deployment) max_over_time(background_leader_planned_downtime[$wait:$step]) == 1`,
-		window: "max(48 CI, 4 S)",
-		wait:   takeover,
-		summary: "{{ if eq $value -2.0 }}A database of $election has no leader.\n" +
-			"{{- else }}No replica leads the background work of $election.{{ end }}",
+		window:  "max(48 CI, 4 S)",
+		wait:    takeover,
+		summary: "No {{ if eq $value -1.0 }}lasting {{ end }}leader is seen " + subject + ".",
 		description: "{{ if eq $value -1.0 -}}\n" +
 			"For at least $wait, no leader of $election has lasted " + survival.text() + ". The leaders may keep crashing, " +
 			"or the leader is new after an outage.\n" +
-			"{{- else if eq $value -2.0 -}}\n" +
-			"For at least $wait, a database of $election has had no leader.\n" +
 			"{{- else -}}\n" +
-			"For at least $wait, no replica of $election has led. Replicas that Prometheus scrapes: {{ $value }}.\n" +
-			"{{- end }}$databases$waiting$failure",
+			"For at least $wait, no leader has been seen " + subject + ".\n" +
+			"  {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}\n" +
+			"{{- end }}$holder$waiting$failure",
 	}
 }

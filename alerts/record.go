@@ -31,7 +31,7 @@ func records() []record {
 			  unless ` + strings.ReplaceAll(lastingClaims(), "\n", "\n  ") + ` > 1
 			  or 0 * max by (deployment, election) (
 			    last_over_time(plexsphere_background_leader[$recent])
-			    or ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
+			    or ` + electionIsMissing + `
 			  )
 			)
 			unless on (deployment) max_over_time(background_leader_planned_downtime[` + takeover.text() + `:$step]) == 1`,

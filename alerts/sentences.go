@@ -10,49 +10,38 @@ import (
 // query when it evaluates the rule. Their values are not labels of the alert: with each new holder, another alert would
 // begin to wait.
 
-// holderSentence names the session that has the lock, or says that the lock is free.
+// anyDatabase stands for the label datname of an alert that may lack it. Without the label, all databases match.
+const anyDatabase = "datname?"
+
+func (a alert) mayNameDatabase() bool { return strings.Contains(a.summary, "with $labels.datname") }
+
+// holderSentence names the session that has the lock, or says that the lock is free. If the alert is about several
+// databases, the sentence says which one it means. For a missing leader, it prefers one that has lost its own.
 func holderSentence(a alert, p Params) string {
 	labels := p.electionLabels()
 	if strings.Contains(a.expr, "target, datname") {
 		labels = append(labels, "target", "datname")
+		return withResult(p, holderQuery(p, labels), labels, holderText)
 	}
-	return withResult(p, holderQuery(p, labels), labels, holderText)
+	labels = append(labels, anyDatabase)
+	query := holderQuery(p, labels)
+	if a.mayNameDatabase() {
+		query = fmt.Sprintf("(%[1]s) and on (datname) (%[2]s == 0 and %[3]s > 0) or on () (%[1]s)", query,
+			lockSeries(p, "leader_lock_led", labels), lockSeries(p, "leader_lock_led_seconds_total", labels))
+	}
+	several := printf("count(group by (datname) ("+lockSeries(p, "leader_lock_held", labels)+")) > 1", labels)
+	return withResult(p, query, labels,
+		"{{ if "+several+" | query }} Database {{ label `datname` . }}:{{ end }}"+holderText)
 }
 
 func holderQuery(p Params, labels []string) string {
 	return lockSeries(p, "leader_lock_holder_info", labels) + " or " + lockSeries(p, "leader_lock_held", labels) + " == 0"
 }
 
-const holderText = "{{ if value . }} The lock is held by " +
+const holderText = "\n  {{- if value . }} The lock is held by " +
 	"{{ or (label `application_name` .) `a session without a name` }}" +
 	"{{ with label `usename` . }}, user {{ . }}{{ end }}" +
 	"{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}"
-
-// databaseSentences names up to ten databases that have lost their leader, each with the state of its lock. If there is
-// none, or the exporter watches only one database, it is the [holderSentence].
-func databaseSentences(a alert, p Params, fill func(string) string) string {
-	if p.Format == FormatGrafana {
-		return ""
-	}
-	labels := p.electionLabels()
-	// The selectors admit only the alert's election, so the query need not match by its labels.
-	lost := strings.Join(strings.Fields(withoutComments(lostLeader)), " ") +
-		" and on () count(group by (datname) (last_over_time(" + terms + "[$recent]))) > 1"
-	lost = strings.NewReplacer("deployment, election, ", "", "deployment, ", "", "$recent", fill(recent.text())).
-		Replace(lost)
-	lost = scraped.ReplaceAllStringFunc(lost, func(s string) string {
-		if name, _, isOfLock := strings.Cut(s, "{"); isOfLock {
-			return lockSeries(p, name, labels)
-		}
-		return series(p, s, nil, p.GroupBy)
-	})
-	holder := printf(holderQuery(p, append(labels, "datname")), labels) + " (label `datname` .)"
-	return "\n{{- with " + printf(lost, labels) + " | query | sortByLabel `datname` }}" +
-		"\n  {{- range $i, $_ := . }}{{ if lt $i 10 }} Database {{ label `datname` . }} has lost its leader." +
-		"\n    {{- with " + holder + " | query }}\n      {{- with first . }}" + holderText + "{{ end }}{{ end }}" +
-		"\n  {{- else if eq $i 10 }} More databases have lost theirs.{{ end }}{{ end }}" +
-		"\n{{- else }}" + holderSentence(a, p) + "{{ end }}"
-}
 
 // waitingSentence names the replica that waits for a transaction of an earlier leader.
 func waitingSentence(p Params) string {
@@ -69,7 +58,14 @@ func failureSentence(a alert, p Params) string {
 	}
 	failures := series(p, "leader_exporter_poll_failures_total", nil, labels)
 	up := series(p, "leader_lock_up", nil, labels)
-	return withResult(p, "topk(1, increase("+failures+"[5m]) > 0 and on (target) "+up+" == 0)", labels,
+	query := "increase(" + failures + "[5m]) > 0 and on (target) " + up + " == 0"
+	if a.mayNameDatabase() { // not a server that has only other databases
+		all := series(p, "leader_lock_terms_total", nil, labels)
+		labels = append(labels, anyDatabase)
+		query += " unless on (target) (" + all + " unless on (target) " +
+			series(p, "leader_lock_terms_total", nil, labels) + ")"
+	}
+	return withResult(p, "topk(1, "+query+")", labels,
 		" The exporter cannot ask the database (reason: {{ label `reason` . }}).")
 }
 
@@ -87,10 +83,15 @@ func series(p Params, name string, matchers, labels []string) string {
 	for i, matcher := range matchers {
 		matchers[i] = strings.NewReplacer("%", "%%", "`", `\x60`).Replace(matcher)
 	}
+	optional := ""
 	for i, label := range labels {
-		matchers = append(matchers, fmt.Sprintf("%s=%%[%d]q", label, i+1))
+		if label == anyDatabase {
+			optional = fmt.Sprintf("%%[%d]s", i+1)
+		} else {
+			matchers = append(matchers, fmt.Sprintf("%s=%%[%d]q", label, i+1))
+		}
 	}
-	return name + "{" + strings.Join(matchers, ",") + "}"
+	return name + "{" + strings.Join(matchers, ",") + optional + "}"
 }
 
 // withResult returns a template that runs the query and prints the text for the first result, if there is one.
@@ -106,7 +107,11 @@ func withResult(p Params, query string, labels []string, text string) string {
 func printf(query string, labels []string) string {
 	values := ""
 	for _, label := range labels {
-		values += ` (or $labels.` + label + ` "")` // in old versions of vmalert, a missing label is nil
+		value := "$labels." + label
+		if label == anyDatabase {
+			value = `(and $labels.datname (printf ",datname=%q" $labels.datname))`
+		}
+		values += " (or " + value + ` "")` // in old versions of vmalert, a missing label is nil
 	}
 	return "printf `" + query + "`" + values
 }

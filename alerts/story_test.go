@@ -16,15 +16,17 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// story is a world, and the alerts that it must cause. Any other alert fails the test.
+// story is a world, and the alerts that it must cause. Any other alert fails the test. The name of the page for a
+// missing leader is followed by its election and its database, as in missing + "shop".
 type story struct {
 	name string
 	world
 	must   map[string]span // fires all the time in this span
 	may    []string
-	over   int // no alert fires at this time, unless it is 0
-	opens  int // at most so many tickets, unless it is 0
-	length int // of the episode that the alert in must reports; the exporter may say a second less
+	ended  map[string]int // does not fire at this time
+	over   int            // no alert fires at this time, unless it is 0
+	opens  int            // at most so many tickets, unless it is 0
+	length int            // of the episode that the alert in must reports; the exporter may say a second less
 }
 
 // ruler says how the rules run.
@@ -41,10 +43,15 @@ const checks = `
 groups:
   - name: story
     rules:
+      - record: story:firing
+        expr: |
+          ALERTS{alertstate="firing",alertname!="BackgroundLeaderMissing"} or label_join(
+            ALERTS{alertstate="firing",alertname="BackgroundLeaderMissing"},
+            "alertname", "", "alertname", "election", "datname")
       - record: story:silent_at
-        expr: time() * (story_must == 1) unless on (deployment, alertname) ALERTS{alertstate="firing"}
+        expr: time() * (story_must == 1) unless on (deployment, alertname) story:firing
       - record: story:fired_at
-        expr: time() * ALERTS{alertstate="firing"} unless on (deployment, alertname) last_over_time(story_may[1d])
+        expr: time() * story:firing unless on (deployment, alertname) last_over_time(story_may[1d])
 `
 
 // engine3 is the test binary of dev/tools/prometheus3. If it is set, the stories run on it, with each group at its own
@@ -111,6 +118,9 @@ func (r ruler) testCase(t *testing.T, end int, stories []story) string {
 		}
 		if s.over > 0 {
 			expectNothing(s.over, fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name))
+		}
+		for alert, at := range s.ended {
+			expectNothing(at, "story:firing"+labels(alert))
 		}
 		if s.opens > 0 {
 			expectNothing(end, fmt.Sprintf("sum(count_over_time((%[1]s unless %[1]s offset %[2]ds)[%[3]ds:%[2]ds])) > %[4]d",

@@ -21,12 +21,12 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, election: billing, target: main, datname: app}
             exp_annotations:
               summary: An unexpected session holds the lock of deployment prod, election billing.
-              description: For at least 5m, 1 session with an unexpected application_name has held the lock in database app of target main, deployment prod, election billing. It may belong to a renamed replica or to another program. The exporter may also watch the wrong database. The lock is held by billing, user u.
+              description: For at least 5m, 1 session with an unexpected application_name has held the lock in database app of target main, deployment prod, election billing. It may belong to a renamed replica or to another program. Or the exporter watches the wrong database. The lock is held by billing, user u.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
           - exp_labels: {severity: warning, deployment: prod, target: main, datname: app}
             exp_annotations:
               summary: An unexpected session holds the lock of deployment prod.
-              description: For at least 5m, 1 session with an unexpected application_name has held the lock in database app of target main, deployment prod. It may belong to a renamed replica or to another program. The exporter may also watch the wrong database. The lock is held by psql, user u.
+              description: For at least 5m, 1 session with an unexpected application_name has held the lock in database app of target main, deployment prod. It may belong to a renamed replica or to another program. Or the exporter watches the wrong database. The lock is held by psql, user u.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
   - name: one alert for each database, whatever the number of exporters, and none for another lock
     interval: 1m

@@ -23,18 +23,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, deployment: prod}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod.
-              description: 'For at least 2m, no replica of deployment prod has led. Replicas that Prometheus scrapes: 2. The lock is free.'
+              summary: No leader is seen for deployment prod.
+              description: 'For at least 2m, no leader has been seen for deployment prod. Replicas that Prometheus scrapes: 2. The lock is free.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
           - exp_labels: {severity: critical, deployment: prod, election: mail}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod, election mail.
-              description: 'For at least 2m, no replica of deployment prod, election mail has led. Replicas that Prometheus scrapes: 1. The lock is held by psql, user u, from 10.0.0.7.'
+              summary: No leader is seen for deployment prod, election mail.
+              description: 'For at least 2m, no leader has been seen for deployment prod, election mail. Replicas that Prometheus scrapes: 1. The lock is held by psql, user u, from 10.0.0.7.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
           - exp_labels: {severity: critical, deployment: prod, election: billing}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod, election billing.
-              description: 'For at least 2m, no replica of deployment prod, election billing has led. Replicas that Prometheus scrapes: 1. The lock is held by a session without a name, user u.'
+              summary: No leader is seen for deployment prod, election billing.
+              description: 'For at least 2m, no leader has been seen for deployment prod, election billing. Replicas that Prometheus scrapes: 1. The lock is held by a session without a name, user u.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
   - name: a replica waits for a transaction of an earlier leader
     interval: 1m
@@ -51,8 +51,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, deployment: prod}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod.
-              description: 'For at least 2m, no replica of deployment prod has led. Replicas that Prometheus scrapes: 2. The lock is held by api/b, user u. b has the lock, but waits for a transaction of an earlier leader.'
+              summary: No leader is seen for deployment prod.
+              description: 'For at least 2m, no leader has been seen for deployment prod. Replicas that Prometheus scrapes: 2. The lock is held by api/b, user u. b has the lock, but waits for a transaction of an earlier leader.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
   - name: the database server is down, and no replica is scraped
     interval: 1m
@@ -70,13 +70,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, deployment: prod}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod.
-              description: 'For at least 2m, no replica of deployment prod has led. Replicas that Prometheus scrapes: 0. The exporter cannot ask the database (reason: connect).'
+              summary: No leader is seen for deployment prod.
+              description: 'For at least 2m, no leader has been seen for deployment prod. Replicas that Prometheus scrapes: 0. The exporter cannot ask the database (reason: connect).'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
           - exp_labels: {severity: critical, deployment: prod, election: mail}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod, election mail.
-              description: 'For at least 2m, no replica of deployment prod, election mail has led. Replicas that Prometheus scrapes: 0. The exporter cannot ask the database (reason: connect).'
+              summary: No leader is seen for deployment prod, election mail.
+              description: 'For at least 2m, no leader has been seen for deployment prod, election mail. Replicas that Prometheus scrapes: 0. The exporter cannot ask the database (reason: connect).'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
   - name: the replicas say who leads
     interval: 1m
@@ -165,7 +165,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, deployment: prod}
             exp_annotations:
-              summary: No replica leads the background work of deployment prod.
+              summary: No lasting leader is seen for deployment prod.
               description: For at least 2m, no leader of deployment prod has lasted 1m. The leaders may keep crashing, or the leader is new after an outage.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
   - name: the exporter says how long the leaders last

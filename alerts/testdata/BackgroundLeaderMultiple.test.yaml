@@ -13,8 +13,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: Several replicas lead the background work of deployment .
-              description: 'For at least 2m, 2 replicas of deployment  have claimed to lead at the same time. Background work may run twice. Their series lack the label deployment, so they may belong to different installations: add it to the scrape.'
+              summary: Several replicas lead the background work of deployment (no label).
+              description: 'For at least 2m, 2 replicas of deployment (no label) have claimed to lead at the same time. Background work may run twice. Their series lack the label deployment, so they may belong to different installations: add it to the scrape.'
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
   - name: two replicas lead, in two of three elections
     interval: 1m

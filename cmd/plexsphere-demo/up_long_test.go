@@ -148,7 +148,7 @@ func TestPagesArePrintedByTheDemo(t *testing.T) {
 	}
 	d.await(t, `warning   BackgroundLeaderGap of demo: .* For at least \d.*s, no replica`)
 	thief := demotest.StealLock(t, d.await(t, `PostgreSQL +process \d+ +(postgres://\S+)`)[1])
-	d.await(t, `critical  BackgroundLeaderMissing of demo: No replica leads the background work of deployment demo.`)
+	d.await(t, `critical  BackgroundLeaderMissing of demo: No leader is seen for deployment demo.`)
 	thief.Close(t.Context())
 	d.await(t, `resolved  BackgroundLeaderMissing of demo: `)
 	d.interrupt(t)

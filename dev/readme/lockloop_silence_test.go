@@ -1,21 +1,18 @@
 package readme
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
 // The commands of the guide silence one alert of one deployment in a real Alertmanager, and end the silence.
 func TestSilenceOfTheGuideMutesOnlyTheFalsePage(t *testing.T) {
 	t.Parallel()
-	url := startAlertmanager(t)
+	url := "http://" + rig.Alertmanager(t, "{route: {receiver: nobody}, receivers: [{name: nobody}]}").Address
 	command := func(text string) string {
 		return replace(t, manual.Block(t, "sh", text), "http://localhost:9093", url)
 	}
@@ -36,25 +33,4 @@ func TestSilenceOfTheGuideMutesOnlyTheFalsePage(t *testing.T) {
 	}
 	shell(t, command("silence expire"), "silence="+strings.TrimSpace(id))
 	awaitSilenced(0)
-}
-
-// startAlertmanager returns the URL of an Alertmanager that notifies nobody.
-func startAlertmanager(t *testing.T) string {
-	t.Helper()
-	program := "alertmanager"
-	if _, err := exec.LookPath(program); err != nil {
-		program = "prometheus-alertmanager" // its name in Debian
-	}
-	address, err := freeport.Address()
-	if err != nil {
-		t.Fatal(err)
-	}
-	folder, config := t.TempDir(), "{route: {receiver: nobody}, receivers: [{name: nobody}]}"
-	if err := os.WriteFile(filepath.Join(folder, "config.yml"), []byte(config), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	server := startTerminal(t, folder, os.Environ(), "exec "+program+
-		" --config.file=config.yml --storage.path=. --cluster.listen-address= --web.listen-address="+address)
-	server.await(t, "Listening on")
-	return "http://" + address
 }

@@ -79,7 +79,7 @@ func TestLongServiceWithAnotherLibraryGetsFromLocksToAPage(t *testing.T) {
 
 	second.Stop()
 	page := regexp.MustCompile(`"status":"firing","labels":{"alertname":"BackgroundLeaderMissing"[^}]*` +
-		`"deployment":"reports".*no replica of deployment reports has led`)
+		`"deployment":"reports".*no leader has been seen for deployment reports`)
 	pgtest.Eventually(t, 2*patience, "a page names the service", func() (bool, string) {
 		return page.MatchString(pages.String()), pages.String()
 	})

@@ -35,10 +35,14 @@ func TestEveryCommandWorksWhenPasted(t *testing.T) {
 	values := map[string]string{
 		"YOUR-DEPLOYMENT": "prod", "YOUR-JOB": "leader-exporter", "YOUR-LOOP": "sweep",
 		"YOUR-CONNECTION-STRING": db.DSN, "YOUR-PID": "0", "YOUR-ROLE": "postgres", "YOUR-TRANSACTION": "none",
-		"YOUR-ELECTION": "background-leader", "YOUR-KEY": "1886156915/1",
+		"YOUR-ELECTION": "background-leader", "YOUR-KEY": "1886156915/1", "YOUR-DATABASE": "preview",
 	}
 	conn, queries, statements := db.Connect(t), []string{}, make(map[string]string)
 	for _, command := range commands {
+		if strings.HasPrefix(command.Text, "amtool") {
+			requireSilence(t, command, values)
+			continue
+		}
 		text, err := command.Fill(values)
 		if err != nil {
 			t.Error(err)

@@ -32,8 +32,8 @@ func rotatedPassword() scenario {
 				"For at least 30s, most attempts of 2 replicas of deployment rotated to get the leader lock have failed.",
 			},
 			{
-				"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment rotated.",
-				"For at least 7s, no replica of deployment rotated has led. ",
+				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment rotated.",
+				"For at least 7s, no leader has been seen for deployment rotated. ",
 			},
 		},
 		inject: func(t *testing.T, d *testDeployment) {
@@ -59,8 +59,8 @@ func pooledReplicas() scenario {
 	return scenario{
 		name: "pooled",
 		alerts: []expected{{
-			"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment pooled.",
-			"For at least 7s, no replica of deployment pooled has led. Replicas that Prometheus scrapes: 3. The lock is free.",
+			"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment pooled.",
+			"For at least 7s, no leader has been seen for deployment pooled. Replicas that Prometheus scrapes: 3. The lock is free.",
 		}},
 		inject: func(t *testing.T, d *testDeployment) {
 			bouncer, err := pgbouncer.Start(t.Context(), pgbouncer.Options{
@@ -109,8 +109,8 @@ func sharedLock() scenario {
 	return scenario{
 		name: "shared",
 		alerts: []expected{{
-			"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment shared.",
-			"For at least 7s, no replica of deployment shared has led. ",
+			"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment shared.",
+			"For at least 7s, no leader has been seen for deployment shared. ",
 		}},
 		inject: func(t *testing.T, d *testDeployment) {
 			var err error

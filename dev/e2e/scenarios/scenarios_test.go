@@ -50,8 +50,8 @@ func leaderScenarios() []scenario {
 		{
 			name: "revoked",
 			alerts: []expected{{
-				"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment revoked.",
-				"For at least 7s, no replica of deployment revoked has led. Replicas that Prometheus scrapes: 3. The lock is free.",
+				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment revoked.",
+				"For at least 7s, no leader has been seen for deployment revoked. Replicas that Prometheus scrapes: 3. The lock is free.",
 			}},
 			inject: func(t *testing.T, d *testDeployment) {
 				d.exec(t, "REVOKE "+lockFunction+" FROM PUBLIC")
@@ -64,8 +64,8 @@ func leaderScenarios() []scenario {
 		{
 			name: "gone",
 			alerts: []expected{{
-				"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment gone.",
-				"For at least 7s, no replica of deployment gone has led. Replicas that Prometheus scrapes: 0. The lock is free.",
+				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment gone.",
+				"For at least 7s, no leader has been seen for deployment gone. Replicas that Prometheus scrapes: 0. The lock is free.",
 			}},
 			inject: func(t *testing.T, d *testDeployment) { d.stopReplicas(t, d.Replicas...) },
 			heal:   func(t *testing.T, d *testDeployment) { d.restart(t, nil, d.Replicas...) },
@@ -88,8 +88,8 @@ func leaderScenarios() []scenario {
 		{
 			name: "stolen",
 			alerts: []expected{{
-				"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment stolen.",
-				"For at least 7s, no replica of deployment stolen has led. Replicas that Prometheus scrapes: 3. " +
+				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment stolen.",
+				"For at least 7s, no leader has been seen for deployment stolen. Replicas that Prometheus scrapes: 3. " +
 					"The lock is held by psql, user stolen",
 			}},
 			inject: func(t *testing.T, d *testDeployment) { demotest.StealLock(t, d.DSN) },
@@ -101,8 +101,8 @@ func leaderScenarios() []scenario {
 		{
 			name: "prepared",
 			alerts: []expected{{
-				"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment prepared.",
-				"For at least 7s, no replica of deployment prepared has led. Replicas that Prometheus scrapes: 3. " +
+				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment prepared.",
+				"For at least 7s, no leader has been seen for deployment prepared. Replicas that Prometheus scrapes: 3. " +
 					"The lock is held by plexsphere-",
 			}},
 			inject: func(t *testing.T, d *testDeployment) {
@@ -190,8 +190,8 @@ func exporterScenarios() []scenario {
 		{
 			name: "dark", ownServer: true,
 			alerts: []expected{{
-				"BackgroundLeaderMissing", "critical", nil, "No replica leads the background work of deployment dark.",
-				"For at least 7s, no replica of deployment dark has led. Replicas that Prometheus scrapes: 3. " +
+				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment dark.",
+				"For at least 7s, no leader has been seen for deployment dark. Replicas that Prometheus scrapes: 3. " +
 					"The exporter cannot ask the database (reason: connect).",
 			}},
 			inject: func(t *testing.T, d *testDeployment) {
@@ -209,7 +209,7 @@ func exporterScenarios() []scenario {
 			name: "elsewhere",
 			alerts: []expected{{
 				"BackgroundLeaderPhantom", "critical", nil, "A replica of deployment elsewhere claims to lead without the lock.",
-				"For at least 5s, 1 replica of deployment elsewhere has claimed to lead, but no session ",
+				"For at least 5s, a replica of deployment elsewhere has claimed to lead, but no session ",
 			}},
 			inject: func(t *testing.T, d *testDeployment) {
 				d.createDatabase(t, "elsewhere_other")

@@ -4,7 +4,9 @@ package rig
 
 import (
 	"context"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"sync"
 	"syscall"
@@ -80,6 +82,20 @@ func Prometheus(tb testing.TB, config, data string) *Process {
 	p := Serve(tb, exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data))
 	p.await(tb, "ready to receive web requests")
 	return p
+}
+
+// Alertmanager starts Alertmanager with the content of a configuration file.
+func Alertmanager(tb testing.TB, config string) *Process {
+	tb.Helper()
+	program, folder := "alertmanager", tb.TempDir()
+	if _, err := exec.LookPath(program); err != nil {
+		program = "prometheus-alertmanager" // its name in Debian
+	}
+	file := filepath.Join(folder, "alertmanager.yml")
+	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+		tb.Fatal(err)
+	}
+	return Serve(tb, exec.Command(program, "--config.file="+file, "--storage.path="+folder, "--cluster.listen-address="))
 }
 
 // await waits until the log matches the pattern, and returns the match with its groups.
