@@ -13,13 +13,15 @@ import (
 // anyDatabase stands for the label datname of an alert that may lack it. Without the label, all databases match.
 const anyDatabase = "datname?"
 
+func (a alert) namesTarget() bool { return strings.Contains(a.description, "$labels.target") }
+
 func (a alert) mayNameDatabase() bool { return strings.Contains(a.summary, "with $labels.datname") }
 
 // holderSentence names the session that has the lock, or says that the lock is free. If the alert is about several
 // databases, the sentence says which one it means. For a missing leader, it prefers one that has lost its own.
 func holderSentence(a alert, p Params) string {
 	labels := p.electionLabels()
-	if strings.Contains(a.expr, "target, datname") {
+	if a.namesTarget() {
 		labels = append(labels, "target", "datname")
 		return withResult(p, holderQuery(p, labels), labels, holderText)
 	}
@@ -53,7 +55,7 @@ func waitingSentence(p Params) string {
 // failureSentence says why the exporter cannot ask the database.
 func failureSentence(a alert, p Params) string {
 	labels := slices.Clone(p.GroupBy)
-	if strings.Contains(a.expr, "deployment, target") {
+	if a.namesTarget() {
 		labels = append(labels, "target")
 	}
 	failures := series(p, "leader_exporter_poll_failures_total", nil, labels)

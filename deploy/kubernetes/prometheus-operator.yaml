@@ -70,6 +70,15 @@ spec:
                 and on (deployment, instance, target) last_over_time(leader_lock_up[1m10s]) == 1
                 unless on (deployment, instance, target) leader_lock_database_in_recovery == 1
               )
+              # Or because it did within six hours. An exporter that has restarted without a server has no series of any lock.
+              or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
+                unless on (deployment, target) last_over_time(leader_lock_terms_total[1m10s])
+                unless on (deployment) plexsphere_background_leader
+                # Only while no target answers. During a reboot, the exporter's last word counts.
+                and on (deployment) (
+                  max by (deployment) (last_over_time(leader_lock_up[1m10s]))
+                  or max by (deployment) (last_over_time(leader_lock_up[10m]))
+                ) == 0
             )
             # Not if a replica claims to lead in its latest scrape.
             unless on (deployment, election)

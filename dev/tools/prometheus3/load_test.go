@@ -54,6 +54,7 @@ func deployment() testCase {
 	add("x", "leader_lock_database_in_recovery", target, 0, 0)
 	add("x", "leader_exporter_history_last_save_successful", "", 1, 0)
 	add("x", "leader_lock_term_age_seconds", lock, 100, now)
+	add("x", "leader_lock_led_seconds_total", lock, 100, now)
 	for _, name := range []string{"held", "led", "terms_total", "holder_info", "holder_heartbeat_age_seconds"} {
 		add("x", "leader_lock_"+name, lock, 1, 0)
 	}

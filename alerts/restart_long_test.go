@@ -1,0 +1,77 @@
+//go:build long
+
+package alerts_test
+
+import "testing"
+
+// An exporter that starts without a server has no series of its locks.
+func TestLongPageOutlastsARestartOfTheExporter(t *testing.T) {
+	t.Parallel()
+	const later = 10 * minute
+	restarting := func(away span, databases ...database) world {
+		w := watching(databases...)
+		w.exporters[0].away, w.exporters[0].restarts = away, away[1]
+		return w
+	}
+	ruler{evaluation: 30}.tellAtBothIntervals(t, 26*minute, func(wait int) []story {
+		wait += 15
+		shop := ledDuring("", "shop", span{0, begins})
+		standby := shop
+		shop.databaseDown, standby.standby = span{begins, forever}, span{begins, forever}
+		accounts, mail, returns := shop, shop, ledDuring("", "shop", span{0, begins}, span{15 * minute, forever})
+		accounts.name, mail.election, returns.databaseDown = "accounts", "mail", span{begins, 15 * minute}
+		retired, healthy := mail, ledDuring("", "shop", span{0, forever})
+		retired.unlisted = span{2 * minute, forever}
+		refused, rebooted := healthy, ledDuring("", "shop", span{0, begins}, span{later, forever})
+		refused.databaseDown, rebooted.databaseDown = span{begins, forever}, span{begins, later}
+		retiredRefused, retiredHealthy := refused, healthy
+		retiredRefused.election, retiredRefused.unlisted = "mail", retired.unlisted
+		retiredHealthy.election, retiredHealthy.unlisted = "mail", retired.unlisted
+
+		quickly, reboot, page := span{later, later + 45}, span{begins, later}, lasts(missing, wait)
+		scraped, noMarkers := restarting(quickly, refused, retiredRefused), restarting(quickly, shop)
+		scraped.replicas, noMarkers.noMarkers = steady(forever).replicas, true
+		moved, gone := restarting(span{later, forever}, shop), restarting(span{begins, forever}, healthy)
+		moved.exporters = append(moved.exporters,
+			exporter{instance: "y", databases: []database{shop}, away: span{0, quickly[1]}, restarts: quickly[1]})
+		oldPrimary := ledDuring("old", "shop", span{0, minute})
+		oldPrimary.databaseDown = span{minute, forever}
+		return []story{
+			{name: "restarts during the page", world: restarting(quickly, shop), must: page},
+			{name: "the same without markers", world: noMarkers, must: page},
+			{name: "gets another address", world: moved, must: page},
+			{name: "both stop", world: restarting(span{begins, begins + 45}, shop), must: lasts(missing, 45+wait)},
+			{name: "a reboot during the page", world: restarting(span{later, later + 5*minute}, shop), must: page},
+			{
+				name: "both stop for a reboot", world: restarting(reboot, shop),
+				must: lasts(missing, 5*minute+wait), may: []string{exporterDown},
+			},
+			{name: "both return from a reboot", world: restarting(reboot, rebooted), may: []string{exporterDown}},
+			{
+				name: "the database returns", world: restarting(quickly, returns),
+				must: map[string]span{missing: {begins + wait, 15 * minute}}, over: 19 * minute,
+			},
+			{
+				name: "several databases", world: restarting(quickly, shop, accounts),
+				must: page, may: []string{missing + "shop", missing + "accounts"},
+			},
+			{
+				name: "two elections", world: restarting(quickly, shop, mail),
+				must: map[string]span{missing: page[missing], missing + "mail": page[missing]},
+			},
+			{name: "an election was retired", world: restarting(quickly, healthy, retiredHealthy)},
+			{name: "it was retired before the outage", world: watching(shop, retired), must: page},
+			{name: "it was retired, and a scraped replica leads", world: scraped, must: lasts(targetDown, 7*minute)},
+			{name: "only the exporter stops", world: gone, must: lasts(exporterDown, 7*minute)},
+			{
+				name: "it stops beside an old primary", world: restarting(span{later, forever}, healthy, oldPrimary),
+				must: lasts(exporterDown, 12*minute), may: []string{targetDown},
+			},
+			// docs/alerts.md names this limit.
+			{
+				name: "it restarts on a standby", world: restarting(quickly, standby),
+				must: map[string]span{missing: {begins + wait, later}, onStandby: {19 * minute, forever}},
+			},
+		}
+	})
+}
