@@ -288,3 +288,20 @@ func TestLongCrashingLeadersPageOnce(t *testing.T) {
 		ruler{evaluation: max(15, interval), only: pages}.tell(t, end, stories)
 	})
 }
+
+func TestLongFailedScrapeResolvesNoAlert(t *testing.T) {
+	t.Parallel()
+	stories := slices.Concat(electionFaults(minute), ticketFaults())
+	free, down, standby := steady(begins), steady(begins), steady(begins)
+	down.databaseDown, standby.standby = span{begins, forever}, span{begins, forever}
+	for name, w := range map[string]world{
+		"free": free, "down": down, "standby": standby, "crashing": crashing("crashing", 30, false, 34*minute),
+	} {
+		w.replicasAre = unscraped
+		stories = append(stories, story{name: name, world: w, must: lasts(missing, 10*minute)})
+	}
+	for i := range stories {
+		stories[i].scrape, stories[i].failedScrapes = minute, span{26 * minute, 27 * minute}
+	}
+	ruler{evaluation: 30}.tell(t, 34*minute, stories)
+}

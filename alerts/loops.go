@@ -110,7 +110,8 @@ func loopOverdue() alert {
 			# Only a replica knows how long a run may take.
 			unless on (deployment, loop) `+running+` == 1
 			# Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times `+minute.text()+`.
-			or time() - min by (deployment, loop) (plexsphere_background_loop_first_due_timestamp_seconds)
+			or time() - min by (deployment, loop)
+			  (last_over_time(plexsphere_background_loop_first_due_timestamp_seconds[$recent]))
 			  > 60 * `+minute.seconds()+`
 			unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)`) + `)
 			# After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.

@@ -26,7 +26,7 @@ const unled = `
 	    ) == 1
 	    and last_over_time(` + terms + `[$recent])
 	    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 1
-	    unless on (deployment, instance, target) leader_lock_database_in_recovery == 1
+	    unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[$recent]) == 1
 	  )
 	  # Or because it did within six hours. An exporter that has restarted without a server has no series of any lock.
 	  or 0 * last_over_time(` + terms + `[6h])
@@ -93,8 +93,10 @@ func crashing() string {
 		  or 0 * leader_lock_led{lock="background-leader"} and delta(` + terms + `[$(max(180 CI, 15 S))]) > 2.5
 		) < ` + survival.seconds() + `) - 1
 		# Only if the deployment is not new. Not if one process keeps regaining the lock: it has not crashed.
-		and on (deployment, election)
-		  (last_over_time(plexsphere_background_leader[1h] offset $window) or ` + terms + ` offset $window)
+		and on (deployment, election) (
+		  last_over_time(plexsphere_background_leader[1h] offset $window)
+		  or last_over_time(` + terms + `[$recent] offset $window)
+		)
 		unless on (deployment, election)
 		  changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[$window]) > 0`
 }

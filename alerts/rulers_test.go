@@ -104,3 +104,15 @@ func TestDeprecatedFileHasTheOldRecordingRules(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
+
+// The page for one database explains nothing about another. So a rule either ignores it, or compares the database.
+func TestRulesReadThePageOfADatabaseOnlyForThatDatabase(t *testing.T) {
+	page := regexp.MustCompile(`.*ALERTS\{[^}]*BackgroundLeaderMissing[^}]*\}`)
+	for _, rule := range parseAllRules(t, mustRules(t, alerts.Params{})) {
+		for _, reading := range page.FindAllString(rule.Expr, -1) {
+			if !strings.Contains(reading, `datname=""`) && !strings.Contains(reading, "election, datname) ALERTS") {
+				t.Errorf("%s%s has %s", rule.Alert, rule.Record, reading)
+			}
+		}
+	}
+}

@@ -72,8 +72,10 @@ func TestLongJobThatNoLeaderHasHadOpensATicketAfterAnHour(t *testing.T) {
 			silent = append(append(silent, healthy...), stays)
 		}
 		stays.must, stays.over = map[string]span{loopOverdue: {anHourLate + 8*minute, forever}}, anHourLate
-		long.must, long.over = map[string]span{loopOverdue: {anHourLate + 8*minute, 80 * minute}}, 82*minute
-		stories = append(append(stories, healthy...), stays, long)
+		long.must, long.over = map[string]span{loopOverdue: {anHourLate + 8*minute, 80 * minute}}, 84*minute
+		failed := stays
+		failed.name, failed.failedScrapes = "a scrape fails, "+witnesses, span{79*minute + 1, 80*minute + 1}
+		stories = append(append(stories, healthy...), stays, long, failed)
 	}
 	ruler{evaluation: 2 * minute, only: loopStalled}.tell(t, end, stories)
 	ruler{evaluation: 2 * minute, release: "a23ae78"}.tell(t, end, silent)

@@ -74,3 +74,16 @@ tests:
           - {labels: '{deployment="page-ends"}', value: 3}
           - {labels: '{deployment="page-pending"}', value: 8}
           - {labels: '{deployment="downtime-ends"}', value: 3}
+  - name: the page for another database mutes nothing
+    interval: 1m
+    input_series:
+      - {series: 'leader_lock_foreign_holder{deployment="all-page", datname="app", lock="background-leader"}', values: '1x5'}
+      - {series: 'ALERTS{deployment="all-page", alertname="BackgroundLeaderMissing", alertstate="firing"}', values: '1x5'}
+      - {series: 'leader_lock_foreign_holder{deployment="its-database-pages", datname="app", lock="background-leader"}', values: '1x5'}
+      - {series: 'ALERTS{deployment="its-database-pages", datname="app", alertname="BackgroundLeaderMissing", alertstate="firing"}', values: '1x5'}
+      - {series: 'leader_lock_foreign_holder{deployment="another-database-pages", datname="app", lock="background-leader"}', values: '1x5'}
+      - {series: 'ALERTS{deployment="another-database-pages", datname="preview", alertname="BackgroundLeaderMissing", alertstate="firing"}', values: '1x5'}
+    promql_expr_test:
+      - expr: sum by (deployment) (ALERTS{alertname="BackgroundLeaderForeignHolder", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{deployment="another-database-pages"}', value: 1}]

@@ -118,6 +118,9 @@ tests:
       - {series: 'leader_lock_terms_total{deployment="single", instance="x", target="main", datname="postgres", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led_seconds_total{deployment="single", instance="x", target="main", datname="postgres", lock="background-leader"}', values: '0x10'}
       - {series: 'leader_lock_led{deployment="single", instance="x", target="main", datname="postgres", lock="background-leader"}', values: '0x10'}
+      - {series: 'leader_lock_terms_total{deployment="single", instance="x", target="main", datname="dropped", lock="background-leader"}', values: '1 stale'}
+      - {series: 'leader_lock_led_seconds_total{deployment="single", instance="x", target="main", datname="dropped", lock="background-leader"}', values: '0 stale'}
+      - {series: 'leader_lock_led{deployment="single", instance="x", target="main", datname="dropped", lock="background-leader"}', values: '0 stale'}
       - {series: 'leader_lock_terms_total{deployment="single", instance="x", target="main", datname="shop", lock="migrations"}', values: '1x10'}
       - {series: 'leader_lock_led_seconds_total{deployment="single", instance="x", target="main", datname="shop", lock="migrations"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="single", instance="x", target="main", datname="shop", lock="migrations"}', values: '1x10'}

@@ -27,7 +27,7 @@ tests:
       - {series: 'leader_lock_led_seconds_total{deployment="moved", instance="x", target="main", datname="app", lock="background-leader"}', values: '1 stale'}
       - {series: 'leader_lock_led{deployment="moved", instance="x", target="main", datname="app", lock="background-leader"}', values: '1 stale'}
       - {series: 'leader_lock_up{deployment="moved", instance="x", target="main"}', values: '1 stale'}
-      - {series: 'leader_lock_up{deployment="moved", instance="y", target="main"}', values: '_x1 0x19'}
+      - {series: 'leader_lock_up{deployment="moved", instance="y", target="main"}', values: '_x1 0x5 stale _ 0x11'}
       - {series: 'leader_lock_terms_total{deployment="a-target-answers", instance="x", target="main", datname="app", lock="background-leader"}', values: '1 stale'}
       - {series: 'leader_lock_led_seconds_total{deployment="a-target-answers", instance="x", target="main", datname="app", lock="background-leader"}', values: '1 stale'}
       - {series: 'leader_lock_led{deployment="a-target-answers", instance="x", target="main", datname="app", lock="background-leader"}', values: '1 stale'}
@@ -58,3 +58,18 @@ tests:
           - {labels: '{deployment="rebooted"}', value: 17}
           - {labels: '{deployment="gone"}', value: 9}
           - {labels: '{deployment="moved"}', value: 15}
+  - name: no replica is scraped
+    interval: 1m
+    input_series:
+      - {series: 'leader_lock_terms_total{deployment="prod", instance="x", target="main", datname="app", lock="background-leader"}', values: '7 stale'}
+      - {series: 'leader_lock_led_seconds_total{deployment="prod", instance="x", target="main", datname="app", lock="background-leader"}', values: '7 stale'}
+      - {series: 'leader_lock_up{deployment="prod", instance="x", target="main"}', values: '0x10'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: BackgroundLeaderMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, deployment: prod}
+            exp_annotations:
+              summary: No leader is seen for deployment prod.
+              description: 'For at least 2m, no leader has been seen for deployment prod. Replicas that Prometheus scrapes: 0.'
+              runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md

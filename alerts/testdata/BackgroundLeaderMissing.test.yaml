@@ -130,10 +130,10 @@ tests:
       - {series: 'leader_lock_terms_total{deployment="database-down", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="database-down", lock="background-leader"}', values: '1 stale'}
       - {series: 'leader_lock_up{deployment="database-down"}', values: '1 0x9'}
-      - {series: 'leader_lock_terms_total{deployment="standby", lock="background-leader"}', values: '1x10'}
+      - {series: 'leader_lock_terms_total{deployment="standby", lock="background-leader"}', values: '1x5 stale _ 1x2'}
       - {series: 'leader_lock_led{deployment="standby", lock="background-leader"}', values: '1 stale'}
-      - {series: 'leader_lock_up{deployment="standby"}', values: '1x10'}
-      - {series: 'leader_lock_database_in_recovery{deployment="standby"}', values: '0 1x9'}
+      - {series: 'leader_lock_up{deployment="standby"}', values: '1x5 stale _ 1x2'}
+      - {series: 'leader_lock_database_in_recovery{deployment="standby"}', values: '0 1x4 stale _ 1x2'}
       - {series: 'leader_lock_terms_total{deployment="failed-scrapes-then-handover", lock="background-leader"}', values: '1 stale _ 1x1 2x5'}
       - {series: 'leader_lock_led{deployment="failed-scrapes-then-handover", lock="background-leader"}', values: '1 stale _ 0x1 1x5'}
       - {series: 'leader_lock_up{deployment="failed-scrapes-then-handover"}', values: '1 stale _ 1x7'}
@@ -177,10 +177,10 @@ tests:
       - {series: 'leader_lock_term_age_seconds{deployment="a-minute", lock="background-leader"}', values: '60x8'}
       - {series: 'plexsphere_background_leader{deployment="lasted-until-3m", instance="a"}', values: '1x8'}
       - {series: 'leader_lock_term_age_seconds{deployment="lasted-until-3m", lock="background-leader"}', values: '600+60x3 5x4'}
-      - {series: 'leader_lock_terms_total{deployment="only-exporter", lock="background-leader"}', values: '1+1x8'}
-      - {series: 'leader_lock_led{deployment="only-exporter", lock="background-leader"}', values: '1x8'}
-      - {series: 'leader_lock_up{deployment="only-exporter"}', values: '1x8'}
-      - {series: 'leader_lock_term_age_seconds{deployment="only-exporter", lock="background-leader"}', values: '5x8'}
+      - {series: 'leader_lock_terms_total{deployment="only-exporter", lock="background-leader"}', values: '1+1x1 stale _ 5+1x4'}
+      - {series: 'leader_lock_led{deployment="only-exporter", lock="background-leader"}', values: '1x1 stale _ 1x4'}
+      - {series: 'leader_lock_up{deployment="only-exporter"}', values: '1x1 stale _ 1x4'}
+      - {series: 'leader_lock_term_age_seconds{deployment="only-exporter", lock="background-leader"}', values: '5x1 stale _ 5x4'}
       - {series: 'plexsphere_background_leader{deployment="too-short-for-polls", instance="a"}', values: '1x8'}
       - {series: 'leader_lock_terms_total{deployment="too-short-for-polls", lock="background-leader"}', values: '1+1x8'}
       - {series: 'leader_lock_led{deployment="too-short-for-polls", lock="background-leader"}', values: '0x8'}

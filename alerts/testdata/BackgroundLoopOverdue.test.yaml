@@ -191,6 +191,8 @@ tests:
       - {series: 'leader_job_state{deployment="prod", schemaname="old", lock="l", election="e", loop="unread-attempts", verdict="overdue"}', values: '1x12'}
       - {series: 'leader_jobs_attempts_readable{deployment="prod", schemaname="older"}', values: '0x9'}
       - {series: 'leader_job_state{deployment="prod", schemaname="older", lock="l", election="e", loop="no-attempts", verdict="overdue"}', values: '1x9'}
+      - {series: 'leader_job_state{deployment="prod", datname="preview", loop="has-no-leader", verdict="overdue"}', values: '1x9'}
+      - {series: 'ALERTS{deployment="prod", datname="preview", alertname="BackgroundLeaderMissing", alertstate="firing"}', values: '1x9'}
     promql_expr_test:
       - expr: sum by (deployment, loop) (count_over_time(ALERTS{alertname="BackgroundLoopOverdue", alertstate="firing"}[1h]))
         eval_time: 9m
@@ -213,7 +215,8 @@ tests:
       - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="new"}', values: '-3601x7'}
       - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="c", loop="new"}', values: '0x7'}
       - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="a-second-later"}', values: '-3600x7'}
-      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="withdrawn"}', values: '-3601x4 stale'}
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="withdrawn"}', values: '-3601x2 stale'}
+      - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="prod", instance="b", loop="failed-scrapes"}', values: '-3601x2 stale _ -3601x2'}
       # These standbys cannot read the table.
       - {series: 'plexsphere_background_loop_first_due_timestamp_seconds{deployment="stage", instance="b", loop="new"}', values: '-3601x7'}
       - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="stage", instance="a", loop="new"}', values: '900x7'}
@@ -224,4 +227,5 @@ tests:
         eval_time: 7m
         exp_samples:
           - {labels: '{deployment="prod", loop="new"}', value: 3}
+          - {labels: '{deployment="prod", loop="failed-scrapes"}', value: 3}
           - {labels: '{deployment="prod", loop="a-second-later"}', value: 2}

@@ -28,7 +28,7 @@ groups:
                 ) == 1
                 and last_over_time(leader_lock_terms_total{lock="background-leader"}[1m10s])
                 and on (deployment, instance, target) last_over_time(leader_lock_up[1m10s]) == 1
-                unless on (deployment, instance, target) leader_lock_database_in_recovery == 1
+                unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[1m10s]) == 1
               )
               # Or because it did within six hours. An exporter that has restarted without a server has no series of any lock.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
@@ -64,8 +64,10 @@ groups:
                 or 0 * leader_lock_led{lock="background-leader"} and delta(leader_lock_terms_total{lock="background-leader"}[15m]) > 2.5
               ) < 60) - 1
               # Only if the deployment is not new. Not if one process keeps regaining the lock: it has not crashed.
-              and on (deployment, election)
-                (last_over_time(plexsphere_background_leader[1h] offset 4m) or leader_lock_terms_total{lock="background-leader"} offset 4m)
+              and on (deployment, election) (
+                last_over_time(plexsphere_background_leader[1h] offset 4m)
+                or last_over_time(leader_lock_terms_total{lock="background-leader"}[1m10s] offset 4m)
+              )
               unless on (deployment, election)
                 changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[4m]) > 0
             )
@@ -472,7 +474,8 @@ groups:
             # Only a replica knows how long a run may take.
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s]) == 1
             # Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times 1m.
-            or time() - min by (deployment, loop) (plexsphere_background_loop_first_due_timestamp_seconds)
+            or time() - min by (deployment, loop)
+              (last_over_time(plexsphere_background_loop_first_due_timestamp_seconds[1m10s]))
               > 60 * 60
             unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)
           )

@@ -22,7 +22,7 @@ groups:
                   ) == 1
                   and last_over_time(leader_lock_terms_total{lock="background-leader"}[$(2 S + T)])
                   and on (deployment, instance, target) last_over_time(leader_lock_up[$(2 S + T)]) == 1
-                  unless on (deployment, instance, target) leader_lock_database_in_recovery == 1
+                  unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[$(2 S + T)]) == 1
                 )
                 # Or because it did within six hours. An exporter that has restarted without a server has no series of any lock.
                 or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
@@ -58,8 +58,10 @@ groups:
                   or 0 * leader_lock_led{lock="background-leader"} and delta(leader_lock_terms_total{lock="background-leader"}[$(max(180 CI, 15 S))]) > 2.5
                 ) < $seconds(max(12 CI, S))) - 1
                 # Only if the deployment is not new. Not if one process keeps regaining the lock: it has not crashed.
-                and on (deployment, election)
-                  (last_over_time(plexsphere_background_leader[1h] offset $(max(48 CI, 4 S))) or leader_lock_terms_total{lock="background-leader"} offset $(max(48 CI, 4 S)))
+                and on (deployment, election) (
+                  last_over_time(plexsphere_background_leader[1h] offset $(max(48 CI, 4 S)))
+                  or last_over_time(leader_lock_terms_total{lock="background-leader"}[$(2 S + T)] offset $(max(48 CI, 4 S)))
+                )
                 unless on (deployment, election)
                   changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[$(max(48 CI, 4 S))]) > 0
               )
@@ -466,7 +468,8 @@ groups:
               # Only a replica knows how long a run may take.
               unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[$(2 S + T)]) == 1
               # Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times $(max(12 CI, S)).
-              or time() - min by (deployment, loop) (plexsphere_background_loop_first_due_timestamp_seconds)
+              or time() - min by (deployment, loop)
+                (last_over_time(plexsphere_background_loop_first_due_timestamp_seconds[$(2 S + T)]))
                 > 60 * $seconds(max(12 CI, S))
               unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)
             )
