@@ -156,6 +156,9 @@ func (d *testDeployment) runEverything(t *testing.T) {
 	d.exec(t, "CREATE ROLE "+d.watcher())
 	series := regexp.MustCompile(`\w+\{[^}]*\}`)
 	for _, c := range readRunbooks(t) {
+		if strings.HasPrefix(c.Text, "amtool") { // package runbook runs it on an Alertmanager of its own
+			continue
+		}
 		d.awaitLeader(t)
 		leader := d.Observe(context.Background()).Holder
 		answer := d.run(t, c)
