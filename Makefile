@@ -46,9 +46,9 @@ setup: ## Install the programs that tests and demo need (as root), or list them
 	@dev/tools/kubernetes.sh >/dev/null
 
 # Run a separate make for each part, because golangci-lint cannot run twice at the same time.
-.PHONY: lint lint-root lint-dev lint-plugin lint-rules-3 lint-workflows
+.PHONY: lint lint-root lint-dev lint-plugin lint-rules-3 lint-workflows lint-python
 lint: ## Check formatting and go.mod, and run go vet and golangci-lint
-	+@$(call in_order,lint-root lint-dev lint-plugin lint-rules-3 lint-workflows)
+	+@$(call in_order,lint-root lint-dev lint-plugin lint-rules-3 lint-workflows lint-python)
 
 lint-root: bin/golangci-lint
 	$(GO) mod tidy -diff
@@ -72,6 +72,14 @@ lint-rules-3: bin/golangci-lint
 # its findings depend on the programs that are installed.
 lint-workflows:
 	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 -shellcheck= -pyflakes=
+
+# Another Python on the PATH would not see Debian's packages.
+PYTHON = $(or $(LEADER_EXPORTER_PYTHON),/usr/bin/python3)
+
+lint-python:
+	@dev/tools/setup.sh $(PYTHON_NEEDS)
+	$(PYTHON) -m flake8 --max-line-length=120 examples/python
+	$(PYTHON) -m mypy --strict --cache-dir=.cache/mypy examples/python
 
 # dev/tools/go.mod pins the versions of the tools. It is a separate module, so that their dependencies do not affect
 # this one. Building the linter takes minutes; -p 2 leaves some processors for other work.

@@ -27,6 +27,7 @@ nav:
       - leader.md
   - Operate:
       - install.md
+      - gauge.md
       - kubernetes.md
       - exporter.md
       - alerts.md

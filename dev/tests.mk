@@ -7,8 +7,9 @@ SEED ?=
 
 TEST_NEEDS = go cc git postgresql pgbouncer psql prometheus promtool alertmanager amtool chromium curl
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
+PYTHON_NEEDS = psycopg prometheus_client flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.
-LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS)
+LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS) $(PYTHON_NEEDS)
 
 # The linter runs go vet.
 TEST = test -vet=off -count=1
@@ -107,7 +108,7 @@ test-dev:
 	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/.cache/artefacts $(TIMED) $(GO) -C dev $(TEST) -shuffle=on $(DEV_QUICK)
 
 test-lint-dev:
-	+@$(call in_order,lint-dev lint-rules-3 lint-workflows)
+	+@$(call in_order,lint-dev lint-rules-3 lint-workflows lint-python)
 
 .PHONY: test-faults test-chaos test-simulated test-soak test-waiting test-ha
 # go test prints the measured times only if it runs in the package's folder.

@@ -13,6 +13,7 @@
 #   mkdocs      MkDocs with the theme Material, for the website
 #   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks and the tests of deploy/exporters
 #   npm         for the plugin, and for the test with a service in JavaScript
+#   psycopg, prometheus_client, flake8, mypy  modules of Python, to test examples/python
 #   micromamba  for dev/tools/postgres.sh and dev/tools/kubernetes.sh
 #   lintian, rpm, mmdebstrap, systemd-nspawn  to test the packages
 #
@@ -61,6 +62,9 @@ has_alertmanager() { has prometheus-alertmanager; }
 # has_mkdocs also looks for the theme, which is a package of its own.
 has_mkdocs() { has mkdocs && mkdocs build --help | grep -qw material; }
 
+# has_module asks Debian's Python, or the one that LEADER_EXPORTER_PYTHON names.
+has_module() { "${LEADER_EXPORTER_PYTHON:-/usr/bin/python3}" -c "import $1" >/dev/null 2>&1; }
+
 # has_cc compiles a file, because Debian installs gcc without the headers of the C library.
 has_cc() {
 	compiler=$(go env CC 2>/dev/null) || compiler=gcc
@@ -102,6 +106,8 @@ debian_packages() {
 	etcd) echo etcd-server ;;
 	systemd-nspawn) echo systemd-container ;;
 	mkdocs) echo mkdocs-material ;;
+	prometheus_client) echo python3-prometheus-client ;;
+	psycopg | flake8 | mypy) echo "python3-$1" ;;
 	*) echo "$1" ;;
 	esac
 }
@@ -169,6 +175,7 @@ find_missing() {
 		psql | prometheus | promtool | amtool | chromium | curl | git | npm | patroni | etcd) has "$need" && continue ;;
 		prometheus-sql-exporter | prometheus-postgres-exporter) has "$need" && continue ;;
 		lintian | rpm | mmdebstrap | systemd-nspawn) has "$need" && continue ;;
+		psycopg | prometheus_client | flake8 | mypy) has_module "$need" && continue ;;
 		*) fail "unknown program \"$need\"; see the list in dev/tools/setup.sh" ;;
 		esac
 		missing="$missing${missing:+ }$need"

@@ -1,0 +1,198 @@
+//go:build long
+
+package exporter_test
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/demo/stack"
+	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
+	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
+	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
+)
+
+// Two copies of examples/python run beside the exporter, Prometheus and Alertmanager, and check once a second.
+func TestLongServiceWithOnlyTheGauge(t *testing.T) {
+	t.Setenv("PATH", rig.Commands(t)+":"+os.Getenv("PATH"))
+
+	t.Run("the example ends each fault with one leader", func(t *testing.T) {
+		t.Parallel()
+		s := startPython(t, "1s")
+		leader := s.awaitOneLeader(t, time.Time{}, 2)
+		// The rule for crashing leaders is the last to have enough samples, after 48 check intervals.
+		s.await(t, "leader_lock_term_age_seconds > 50 unless on () ALERTS")
+		s.await(t, `absent(count_over_time(ALERTS{alertstate="firing"}[1h]))`)
+
+		began := time.Now()
+		s.processes[leader].Stop()
+		s.awaitOneLeader(t, began, 1)
+		s.start(t, leader)
+		leader = s.awaitOneLeader(t, began, 2)
+
+		began = time.Now()
+		thaw := s.freeze(t, leader)
+		s.awaitOneLeader(t, began, 1)
+		worked := strings.Count(s.processes[leader].Log.String(), "working")
+		thaw()
+		s.awaitOneLeader(t, began, 2)
+		if log := s.processes[leader].Log.String(); strings.Count(log, "working") > worked+1 { // one may have begun
+			t.Errorf("the frozen leader has worked on:\n%s", log)
+		}
+
+		began = time.Now()
+		s.restartDatabase(t)
+		leader = s.awaitOneLeader(t, began, 2)
+
+		// Only its own time limit tells the leader that the network is cut.
+		began, logged := time.Now(), len(s.processes[leader].Log.String())
+		s.network.Cut()
+		pgtest.Eventually(t, patience, "the leader gives up its connection", func() (bool, string) {
+			log := s.processes[leader].Log.String()[logged:]
+			return strings.Contains(log, "no connection"), log
+		})
+		s.await(t, "sum(plexsphere_background_leader) == 0")
+		s.network.Heal()
+		s.awaitOneLeader(t, began, 2)
+	})
+
+	t.Run("without its safeguards, a frozen leader and two leaders page", func(t *testing.T) {
+		t.Parallel()
+		s := startPython(t, "none", `ask\(conn, "SELECT true"\)`, `ask\(conn, "SELECT set_config.*`)
+		leader := s.awaitOneLeader(t, time.Time{}, 2)
+		thaw := s.freeze(t, leader)
+		s.awaitPage(t, `BackgroundLeaderMissing.*The lock is held by `+leader)
+		thaw()
+		s.awaitOneLeader(t, time.Time{}, 2)
+		s.restartDatabase(t)
+		s.awaitPage(t, `BackgroundLeaderMultiple.*2 replicas of deployment reports`)
+	})
+}
+
+// pythonService is a deployment of the example. A replica's name is its address.
+type pythonService struct {
+	server             *pgserver.Server
+	network            *faultproxy.Proxy // between the replicas and the server
+	program, dsn, prom string
+	processes          map[string]*rig.Process
+	commands           map[string]*exec.Cmd
+	pages              *syncbuf.Buffer
+}
+
+// startPython gives the exporter this check interval, and removes the statements of the example that match a pattern.
+func startPython(t *testing.T, checkInterval string, without ...string) *pythonService {
+	t.Helper()
+	folder := t.TempDir()
+	s := &pythonService{
+		server: pgtest.Cluster(t, pgserver.Options{}), program: filepath.Join(folder, "replica.py"),
+		processes: map[string]*rig.Process{}, commands: map[string]*exec.Cmd{},
+	}
+	source, err := os.ReadFile(manual.Root(t) + "/examples/python/replica.py")
+	must(t, err)
+	edit := func(pattern, replacement string) {
+		if !regexp.MustCompile(pattern).Match(source) {
+			t.Fatalf("the example has no %s", pattern)
+		}
+		source = regexp.MustCompile(pattern).ReplaceAll(source, []byte(replacement))
+	}
+	edit(`INTERVAL = 5\.0`, "INTERVAL = 1.0")
+	for _, pattern := range without {
+		edit(pattern, "pass")
+	}
+	must(t, os.WriteFile(s.program, source, 0o600))
+	must(t, s.server.Exec(t.Context(), "postgres",
+		"CREATE ROLE plain LOGIN; CREATE ROLE watcher LOGIN IN ROLE pg_read_all_stats"))
+	s.network, err = faultproxy.Start(fmt.Sprint("127.0.0.1:", s.server.Port()))
+	must(t, err)
+	t.Cleanup(s.network.Close)
+	s.dsn = "postgres://plain@" + s.network.Addr() + "/postgres"
+
+	replicas := make([]string, 2)
+	for i := range replicas {
+		replicas[i], err = freeport.Address()
+		must(t, err)
+		s.start(t, replicas[i])
+	}
+	watcher := serveScript(t, folder, fmt.Sprintf(
+		"LEADER_EXPORTER_DSN='%s' LEADER_EXPORTER_KEY=42 LEADER_EXPORTER_CHECK_INTERVAL=%s exec leader-exporter",
+		strings.Replace(s.server.DSN("postgres"), "postgres@", "watcher@", 1), checkInterval), "--poll.interval=200ms")
+	s.pages, s.prom = startMonitoring(t, folder, watcher.Address, replicas...)
+	return s
+}
+
+func (s *pythonService) start(t *testing.T, name string) {
+	t.Helper()
+	cmd := exec.Command(cmp.Or(os.Getenv("LEADER_EXPORTER_PYTHON"), "/usr/bin/python3"), s.program)
+	cmd.Env = append(os.Environ(), "DATABASE_URL="+s.dsn, "REPLICA="+name, "ADDRESS="+name)
+	s.commands[name], s.processes[name] = cmd, rig.Start(t, cmd)
+}
+
+func (s *pythonService) freeze(t *testing.T, name string) (thaw func()) {
+	t.Helper()
+	process := s.commands[name].Process
+	must(t, process.Signal(syscall.SIGSTOP))
+	thaw = func() { _ = process.Signal(syscall.SIGCONT) } // it may have ended
+	t.Cleanup(thaw)
+	return thaw
+}
+
+func (s *pythonService) restartDatabase(t *testing.T) {
+	t.Helper()
+	must(t, s.server.Stop(pgserver.Fast))
+	must(t, s.server.Start(t.Context()))
+}
+
+// awaitOneLeader waits for a term that began after that time. This many replicas must have answered a scrape since,
+// and only the one that holds the lock may claim to lead.
+func (s *pythonService) awaitOneLeader(t *testing.T, after time.Time, replicas int) (name string) {
+	t.Helper()
+	answer := s.await(t, fmt.Sprintf(`plexsphere_background_leader == 1
+		and on () sum(plexsphere_background_leader) == 1
+		and on (instance) label_replace(leader_lock_holder_info, "instance", "$1", "application_name", "(.*)")
+		and on () count(timestamp(plexsphere_background_leader)
+			> scalar(leader_lock_term_start_timestamp_seconds > %f) + 2) == %d`, float64(after.UnixMilli())/1000, replicas))
+	return regexp.MustCompile(`"instance":"([^"]*)"`).FindStringSubmatch(answer)[1]
+}
+
+// await returns the answer of Prometheus once the query has a result.
+func (s *pythonService) await(t *testing.T, query string) (answer string) {
+	t.Helper()
+	ticker := time.NewTicker(200 * time.Millisecond)
+	defer ticker.Stop()
+	pgtest.Eventually(t, 4*patience, query, func() (bool, string) {
+		<-ticker.C
+		var err error
+		answer, err = stack.Fetch(t.Context(), s.prom, "/api/v1/query?query="+url.QueryEscape(query))
+		alerts, _ := stack.Fetch(t.Context(), s.prom, "/api/v1/query?query="+url.QueryEscape("count_over_time(ALERTS[1h])"))
+		return strings.Contains(answer, `"result":[{`), fmt.Sprint(answer, err, alerts)
+	})
+	return answer
+}
+
+func (s *pythonService) awaitPage(t *testing.T, pattern string) {
+	t.Helper()
+	page := regexp.MustCompile(`"status":"firing","labels":{"alertname":"` + pattern)
+	pgtest.Eventually(t, 4*patience, "a page matches "+pattern, func() (bool, string) {
+		return page.MatchString(s.pages.String()), s.pages.String()
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
