@@ -168,6 +168,9 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 	requireLines(t, regexp.MustCompile(`(?m)^For .*`).FindAllString(table, -1),
 		"For 42 in database "+other.Name+" (for the variables, also name that database in the connection string):",
 		"For 8 in database postgres:", "For 9 in database postgres:")
+	if !regexp.MustCompile(`(?s)With none, a leader that hangs.*CHECK_INTERVAL=none`).MatchString(table) {
+		t.Errorf("want a warning above the lines that people paste:\n%s", table)
+	}
 	t.Setenv("LEADER_EXPORTER_KEY", "8")
 	if _, table, _ = command(t, "locks"); !strings.Contains(table,
 		`{key: "42", check_interval: none, databases: ["`+other.Name+`", "postgres"]}`) {

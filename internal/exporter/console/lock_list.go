@@ -86,7 +86,8 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 		return
 	}
 	fmt.Fprint(w, "\nIf your leader keeps its lock between runs, watch it with these variables, or with this line in a "+
-		"target\nof the configuration file.\n")
+		"target\nof the configuration file. With none, a leader that hangs still counts as leading. If yours sends a\n"+
+		"statement regularly on the connection that has the lock, put in that interval instead, such as 10s.\n")
 	keys := byKey(locks)
 	for _, same := range keys[:min(len(keys), maxSettings)] {
 		var datnames []string
