@@ -1,6 +1,6 @@
 # An example Alertmanager configuration for the alerts of background-leader.rules.yaml. Replace the receivers with your
-# own. If you generate the rules with other labels (--group-by), use these labels in group_by too. One fault pages
-# once, so they need no inhibit rule. If you have a general one, add deployment to its list "equal".
+# own. If you generate the rules with other labels (--group-by), use these labels in group_by too. The rules mute
+# each other, so they need no inhibit rule. If you have a general one, add deployment and datname to its list "equal".
 route:
   receiver: tickets
   # One notification per deployment.
@@ -15,10 +15,26 @@ route:
       matchers: [severity="warning"]
       repeat_interval: 24h
 
+# A webhook gets the whole alert. Other receivers leave out its text or cut it off, unless you ask for it as shown.
 receivers:
   - name: pager
     webhook_configs:
       - url: http://127.0.0.1:9099/pager
+    # pagerduty_configs:
+    #   - routing_key: YOUR-KEY
+    #     description: '{{ range .Alerts.Firing }}{{ .Annotations.description }} {{ end }}'
   - name: tickets
     webhook_configs:
       - url: http://127.0.0.1:9099/tickets
+    # slack_configs:
+    #   - api_url: https://hooks.slack.com/services/YOUR-HOOK
+    #     # A text can contain the name of any database session, so Slack must not read it as a mention.
+    #     text: |-
+    #       {{ range .Alerts }}{{ .Status }}: {{ reReplaceAll "<" "&lt;" .Annotations.description }}
+    #       {{ .Annotations.runbook_url }}
+    #       {{ end }}
+    # telegram_configs:
+    #   - bot_token: YOUR-TOKEN
+    #     chat_id: 1
+    #     parse_mode: ""
+    #     message: '{{ range .Alerts }}{{ .Status }}: {{ .Annotations.description }} {{ end }}'
