@@ -74,7 +74,8 @@ func TestPageNamesTheDatabaseWithOtherLabels(t *testing.T) {
           - exp_labels: {severity: critical, namespace: a, datname: accounts}
             exp_annotations:
               summary: No leader is seen in database accounts of namespace a.
-              description: 'For at least 2m, no leader has been seen in database accounts of namespace a. The lock is free.'
+              description: 'For at least 2m, no leader has been seen in database accounts of namespace a.
+                The lock is free.'
               runbook_url: https://wiki.example.org/BackgroundLeaderMissing.md
 `
 	runTests(t, mustRules(t, alerts.Params{

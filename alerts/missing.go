@@ -47,9 +47,9 @@ const unled = `
 	  and leader_lock_led{lock="background-leader"} == 1
 	)`
 
-// lostLeader has the value 0 for each of several databases that has had a leader and has none now. Databases of one name
-// count as one, because an old primary keeps its copy. A standby and a dropped database have no leader_lock_led. Their
-// last value must not count, or it would outlast the alert's wait.
+// lostLeader has the value 0 for each of several databases that has had a leader and has none now. Databases of one
+// name count as one, because an old primary keeps its copy. A standby and a dropped database have no leader_lock_led.
+// Their last value must not count, or it would outlast the alert's wait.
 //
 // If the other databases are dropped, they count until the alert without the label datname has taken over.
 func lostLeader() string {

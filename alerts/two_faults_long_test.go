@@ -46,8 +46,9 @@ func TestLongNoDatabaseHidesAnother(t *testing.T) {
 			},
 			{
 				// The page of the whole deployment begins before that of the database ends.
-				name: "the other database is dropped while it leads", world: watching(dropped, ledDuring("", "shop", span{0, begins})),
-				must: map[string]span{missing + "shop": {first[0], 18 * minute}, missing: {15 * minute, forever}},
+				name:  "the other database is dropped while it leads",
+				world: watching(dropped, ledDuring("", "shop", span{0, begins})),
+				must:  map[string]span{missing + "shop": {first[0], 18 * minute}, missing: {15 * minute, forever}},
 			},
 			{
 				name: "it was dropped long before", world: watching(droppedEarly, ledDuring("", "shop", span{0, 12 * minute})),

@@ -61,7 +61,7 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return pages, serveScript(t, folder, "exec " + commands[1]).Address
+	return pages, serveScript(t, folder, "exec "+commands[1]).Address
 }
 
 // serveScript runs a script in the folder. Its last command gets the flags, and the one that rig.Serve adds.
