@@ -16,6 +16,7 @@ route:
       repeat_interval: 24h
 
 # A webhook gets the whole alert. Other receivers leave out its text or cut it off, unless you ask for it as shown.
+# Each block in a comment works under either receiver, in place of its webhook.
 receivers:
   - name: pager
     webhook_configs:

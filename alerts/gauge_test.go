@@ -18,12 +18,13 @@ evaluation_interval: 15s
 tests:
   - interval: 1m
     input_series:
-      - {series: 'current_leader{deployment="takeover", instance="a"}', values: 1x2 stale}
-      - {series: 'current_leader{deployment="takeover", instance="b"}', values: 0x2 1x5}
-      - {series: 'current_leader{deployment="two", instance="a"}', values: 1x8}
-      - {series: 'current_leader{deployment="two", instance="b"}', values: 0x2 1x5}
-      - {series: 'current_leader{deployment="frozen", instance="a"}', values: 1x2 stale}
-      - {series: 'current_leader{deployment="frozen", instance="b"}', values: 0x8}
+      - {series: 'current_leader{job="plexsphere", deployment="takeover", instance="a"}', values: 1x2 stale}
+      - {series: 'current_leader{job="plexsphere", deployment="takeover", instance="b"}', values: 0x2 1x5}
+      - {series: 'current_leader{job="plexsphere", deployment="two", instance="a"}', values: 1x8}
+      - {series: 'current_leader{job="plexsphere", deployment="two", instance="b"}', values: 0x2 1x5}
+      - {series: 'current_leader{job="plexsphere", deployment="frozen", instance="a"}', values: 1x2 stale}
+      - {series: 'current_leader{job="plexsphere", deployment="frozen", instance="b"}', values: 0x8}
+      - {series: 'current_leader{job="another", instance="c"}', values: 0x8}
     promql_expr_test:
       - expr: group by (deployment, alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 8m

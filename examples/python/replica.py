@@ -76,7 +76,7 @@ def main() -> None:
     threading.Thread(target=election.run, daemon=True).start()
     while True:  # An exception in the work ends the process, so that another replica takes over.
         if election.leads():
-            logging.info("working")  # Do one short step of your work here. It must be safe to repeat.
+            logging.info("working")  # Do one step of your work here. Give it a time limit, and make it safe to repeat.
         time.sleep(INTERVAL / 5)
 
 
