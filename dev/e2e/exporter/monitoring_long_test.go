@@ -20,7 +20,8 @@ import (
 
 // startMonitoring edits the example files and starts their programs as the README says, but with shorter intervals. It
 // returns what the pager receives, and the address of Prometheus.
-func startMonitoring(t *testing.T, folder, exporter string, replicas ...string) (pages *syncbuf.Buffer, prometheus string) {
+func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
+) (pages *syncbuf.Buffer, prometheus string) {
 	t.Helper()
 	pages = new(syncbuf.Buffer)
 	webhooks := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -60,7 +60,8 @@ func pooledReplicas() scenario {
 		name: "pooled",
 		alerts: []expected{{
 			"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment pooled.",
-			"For at least 7s, no leader has been seen for deployment pooled. Replicas that Prometheus scrapes: 3. The lock is free.",
+			"For at least 7s, no leader has been seen for deployment pooled. Replicas that Prometheus scrapes: 3. " +
+				"The lock is free.",
 		}},
 		inject: func(t *testing.T, d *testDeployment) {
 			bouncer, err := pgbouncer.Start(t.Context(), pgbouncer.Options{

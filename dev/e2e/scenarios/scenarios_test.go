@@ -51,7 +51,8 @@ func leaderScenarios() []scenario {
 			name: "revoked",
 			alerts: []expected{{
 				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment revoked.",
-				"For at least 7s, no leader has been seen for deployment revoked. Replicas that Prometheus scrapes: 3. The lock is free.",
+				"For at least 7s, no leader has been seen for deployment revoked. Replicas that Prometheus scrapes: 3. " +
+					"The lock is free.",
 			}},
 			inject: func(t *testing.T, d *testDeployment) {
 				d.exec(t, "REVOKE "+lockFunction+" FROM PUBLIC")
@@ -65,7 +66,8 @@ func leaderScenarios() []scenario {
 			name: "gone",
 			alerts: []expected{{
 				"BackgroundLeaderMissing", "critical", nil, "No leader is seen for deployment gone.",
-				"For at least 7s, no leader has been seen for deployment gone. Replicas that Prometheus scrapes: 0. The lock is free.",
+				"For at least 7s, no leader has been seen for deployment gone. Replicas that Prometheus scrapes: 0. " +
+					"The lock is free.",
 			}},
 			inject: func(t *testing.T, d *testDeployment) { d.stopReplicas(t, d.Replicas...) },
 			heal:   func(t *testing.T, d *testDeployment) { d.restart(t, nil, d.Replicas...) },
