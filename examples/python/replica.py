@@ -23,13 +23,14 @@ class Election:
     def __init__(self, dsn: str, name: str) -> None:
         self.dsn, self.name = dsn, name
         self.leads_until = 0.0
+        self.stopped = threading.Event()
 
     def leads(self) -> bool:
         """Each check counts for two intervals, so a replica that was frozen does not wake up as the leader."""
         return time.monotonic() < self.leads_until
 
     def run(self) -> None:
-        while True:
+        while not self.stopped.is_set():
             try:
                 # The lock belongs to the session, so use no pool. Insist on the primary: a standby grants locks too.
                 with psycopg.connect(self.dsn, autocommit=True, application_name=self.name, connect_timeout=5,
@@ -37,20 +38,22 @@ class Election:
                     self.campaign(conn)
             except (psycopg.Error, OSError) as error:
                 logging.warning("no connection for the election: %s", error)
-            time.sleep(INTERVAL)
+            self.stopped.wait(INTERVAL)
 
     def campaign(self, conn: psycopg.Connection[tuple[object, ...]]) -> None:
         # If this process freezes or its machine fails, the server ends the session, which frees the lock.
         ask(conn, "SELECT set_config('idle_session_timeout', %s, false) <> ''", f"{4 * INTERVAL}s")
         while not ask(conn, "SELECT pg_try_advisory_lock(%s)", KEY):
-            time.sleep(INTERVAL)
+            if self.stopped.wait(INTERVAL):
+                return
         logging.info("this replica has the lock")
         try:
-            while True:  # The lock lasts as long as the session. Taking it again would only stack it.
+            # The lock lasts as long as the session. Taking it again would only stack it.
+            while not self.stopped.is_set():
                 asked = time.monotonic()
                 ask(conn, "SELECT true")
                 self.leads_until = asked + 2 * INTERVAL
-                time.sleep(INTERVAL)
+                self.stopped.wait(INTERVAL)
         finally:
             self.leads_until = 0.0
 
@@ -68,16 +71,24 @@ def ask(conn: psycopg.Connection[tuple[object, ...]], query: str, *values: objec
 
 def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # the lock ends with the process
+    for request in signal.SIGINT, signal.SIGTERM:
+        signal.signal(request, lambda *_: sys.exit())
     election = Election(os.environ["DATABASE_URL"], os.environ.get("REPLICA", socket.gethostname()))
-    Gauge("plexsphere_background_leader", "1 while this replica leads, else 0.").set_function(election.leads)
+    try:
+        psycopg.conninfo.conninfo_to_dict(election.dsn)
+    except psycopg.Error:  # its text can contain the password
+        sys.exit("DATABASE_URL is not of the form postgres://user:password@host/database")
+    Gauge("plexsphere_background_leader", "Whether this replica leads.").set_function(election.leads)
     host, _, port = os.environ.get("ADDRESS", "localhost:8081").rpartition(":")
     start_http_server(int(port), host or "0.0.0.0")
     threading.Thread(target=election.run, daemon=True).start()
-    while True:  # An exception in the work ends the process, so that another replica takes over.
-        if election.leads():
-            logging.info("working")  # Do one step of your work here. Give it a time limit, and make it safe to repeat.
-        time.sleep(INTERVAL / 5)
+    try:
+        while True:
+            if election.leads():
+                logging.info("working")  # Do one step of your work here, with a time limit. It must be safe to repeat.
+            time.sleep(INTERVAL / 5)
+    finally:  # Without work, this replica must not lead, even if another thread keeps the process alive.
+        election.stopped.set()
 
 
 if __name__ == "__main__":

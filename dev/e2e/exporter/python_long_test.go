@@ -4,6 +4,7 @@ package exporter_test
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/url"
 	"os"
@@ -82,6 +83,43 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 	})
 }
 
+// The process outlives its work if it has another thread. It must not go on leading then.
+func TestLongPythonExampleEndsItsTermWithItsWork(t *testing.T) {
+	db := pgtest.Database(t)
+	cmd := exec.Command(python(), "-B", "-c", `
+import logging, os, replica, signal, threading
+threading.Thread(target=threading.Event().wait).start()
+logging.info = lambda text: 1 / (text != "working")
+try:
+    replica.main()
+finally:
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
+    print("the work has ended", flush=True)
+    signal.pause()`)
+	cmd.Dir = manual.Root(t) + "/examples/python"
+	cmd.Env = append(os.Environ(), "DATABASE_URL="+db.DSN, "ADDRESS=localhost:0")
+	process, conn := rig.Start(t, cmd), db.Connect(t)
+	pgtest.Eventually(t, patience, "the lock is free after the work", func() (free bool, log string) {
+		log = process.Log.String()
+		err := conn.QueryRow(t.Context(), "SELECT pg_try_advisory_xact_lock(42)").Scan(&free)
+		return err == nil && free && strings.Contains(log, "the work has ended"), log
+	})
+}
+
+func TestLongPythonExampleRefusesABadURLWithoutPrintingIt(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, python(), manual.Root(t)+"/examples/python/replica.py")
+	cmd.Env = append(os.Environ(), "DATABASE_URL=postgresql+psycopg://app:secret@localhost/app", "ADDRESS=localhost:0")
+	out, _ := cmd.CombinedOutput()
+	if text := string(out); cmd.ProcessState.ExitCode() != 1 || strings.Contains(text, "secret") ||
+		!strings.Contains(text, "DATABASE_URL") {
+		t.Errorf("%v:\n%s", cmd.ProcessState, out)
+	}
+}
+
+func python() string { return cmp.Or(os.Getenv("LEADER_EXPORTER_PYTHON"), "/usr/bin/python3") }
+
 // pythonService is a deployment of the example. A replica's name is its address.
 type pythonService struct {
 	server             *pgserver.Server
@@ -135,7 +173,7 @@ func startPython(t *testing.T, checkInterval string, without ...string) *pythonS
 
 func (s *pythonService) start(t *testing.T, name string) {
 	t.Helper()
-	cmd := exec.Command(cmp.Or(os.Getenv("LEADER_EXPORTER_PYTHON"), "/usr/bin/python3"), s.program)
+	cmd := exec.Command(python(), s.program)
 	cmd.Env = append(os.Environ(), "DATABASE_URL="+s.dsn, "REPLICA="+name, "ADDRESS="+name)
 	s.commands[name], s.processes[name] = cmd, rig.Start(t, cmd)
 }
