@@ -123,7 +123,7 @@ func missing() alert {
 			"or the leader is new after an outage.\n" +
 			"{{- else -}}\n" +
 			"For at least $wait, no leader has been seen " + subject + ".\n" +
-			"  {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}\n" +
-			"{{- end }}$holder$waiting$failure",
+			"  {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}$holder\n" +
+			"{{- end }}$waiting$failure",
 	}
 }

@@ -158,6 +158,8 @@ tests:
       - {series: 'plexsphere_background_leader_term_start_timestamp_seconds{deployment="prod", instance="b", ago="0"}', values: '-900x8'}
       - {series: 'plexsphere_background_leader_term_end_timestamp_seconds{deployment="prod", instance="b", ago="0"}', values: '-500x8'}
       - {series: 'leader_lock_term_age_seconds{deployment="prod", lock="migrations"}', values: '600+60x8'}
+      # Somebody leads, so the text says nothing of a free lock.
+      - {series: 'leader_lock_held{deployment="prod", datname="preview", lock="background-leader"}', values: '0x8'}
     alert_rule_test:
       - {eval_time: 5m, alertname: BackgroundLeaderMissing, exp_alerts: []}
       - eval_time: 6m
