@@ -4,25 +4,19 @@
 //
 // Graphs of rates have at most one point per minute, and each point is an average over at least four minutes. The
 // timeline "Who leads" has no row for a replica that never led and no longer runs. Work that frequent restarts keep
-// from starting or finishing shows as overdue only when the exporter or the alert BackgroundLoopOverdue says so.
+// from starting or finishing is a problem only when the exporter says so. Otherwise, only its alert shows.
 //
 // # Errors of the totals
 //
 // When the replicas report a gap or an overlap, a recorded series shows its length for about three minutes. The
 // dashboards count these peaks, up to a scrape and an evaluation interval after the end. For overlaps as for gaps:
 //
-//   - Two within three minutes can count as one, with too low a total length, unless the exporter saw both.
+//   - Two within three minutes can count as one, unless the exporter saw both.
 //   - One is missed if the leader changes again before the next scrape.
-//   - One that ended up to three minutes before the time range is not counted, but can appear as the longest.
-//   - Prometheus extrapolates, so total lengths are up to 5 % too high in five minutes, and 0.4 % in an hour.
+//   - One that ended up to three minutes before the time range is counted.
 //
-// The dashboards add up exporters that follow each other, and count a gap once if several watch at the same time:
-//
-//   - A gap can count twice if a second exporter ran beside the first for less than 7 minutes.
-//   - Totals can be too low if exporters were replaced and their number changed within the time range. "Unknown time"
-//     can be too low if several were replaced.
-//   - The exporter publishes the length of one gap. "Longest gap" and the graph miss a gap that only it saw if the
-//     leader changes again within one step, and a longer gap ended before the time range.
+// Of several witnesses, the one with the most gaps counts. So without the rules, the gaps of exporters that follow each
+// other under different labels do not add up.
 package dashboards
 
 import _ "embed" // of the dashboards

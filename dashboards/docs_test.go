@@ -22,8 +22,8 @@ func TestLinksExist(t *testing.T) {
 			t.Fatal(err)
 		}
 		links := regexp.MustCompile(`"url": "/d/([^?"]+)`).FindAllStringSubmatch(string(content), -1)
-		if len(links) != 1 || links[0][1] != all[1-i].UID {
-			t.Errorf("%s links to %q; want %s once", b.file, links, all[1-i].UID)
+		if len(links) == 0 || slices.ContainsFunc(links, func(link []string) bool { return link[1] != all[1-i].UID }) {
+			t.Errorf("%s links to %q; want only %s", b.file, links, all[1-i].UID)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestLoadFleetOfDeployments(t *testing.T) {
 					answers = p.over(t, interpolate(q.expr, values), from, to, 15*time.Second)
 				}
 				best = min(best, time.Since(begin))
-				if len(answers) == 0 && !q.countsMoreNames() {
+				if len(answers) == 0 && !q.mayBeEmpty() {
 					t.Errorf("%s: no answer", q.where)
 				}
 			}
@@ -133,15 +133,10 @@ func exporterMetrics(t *testing.T) map[string][]string {
 func leadership(exporter map[string][]string, deployment string, from time.Time) []simulated {
 	begin, turn := float64(from.Unix()), func(scrape int) float64 { return float64(scrape / 40) }
 	changing := map[string]func(int) float64{ // the others are always 1
-		"leader_exporter_last_success_timestamp_seconds":  func(scrape int) float64 { return begin + 15*float64(scrape) },
-		"leader_exporter_pg_locks_read_timestamp_seconds": func(scrape int) float64 { return begin + 15*float64(scrape) },
-		"leader_exporter_poll_duration_seconds_bucket":    rising(15),
-		"leader_exporter_poll_duration_seconds_count":     rising(15),
-		"leader_exporter_poll_duration_seconds_sum":       rising(0.01),
-		"leader_lock_handover_duration_seconds_bucket":    turn,
-		"leader_lock_term_start_timestamp_seconds":        func(scrape int) float64 { return begin + 600*turn(scrape) },
-		"leader_lock_terms_total":                         turn,
-		"leader_lock_unheld_seconds_total":                func(scrape int) float64 { return 3 * turn(scrape) },
+		"leader_exporter_poll_duration_seconds_bucket": rising(15),
+		"leader_exporter_poll_duration_seconds_count":  rising(15),
+		"leader_exporter_poll_duration_seconds_sum":    rising(0.01),
+		"leader_lock_term_start_timestamp_seconds":     func(scrape int) float64 { return begin + 600*turn(scrape) },
 	}
 	var all []simulated
 	for metric, labels := range exporter {
@@ -171,7 +166,6 @@ func leadership(exporter map[string][]string, deployment string, from time.Time)
 	}
 	for replica := range 3 {
 		labels := fmt.Sprintf(`{deployment=%q,instance="%s-%d:9090",job="plexsphere"}`, deployment, deployment, replica)
-		lastTerm := strings.Replace(labels, "{", `{ago="0",`, 1)
 		leads := func(scrape int) float64 {
 			if scrape/40%3 == replica {
 				return 1
@@ -183,10 +177,6 @@ func leadership(exporter map[string][]string, deployment string, from time.Time)
 			simulated{"plexsphere_background_leader_waiting" + labels, constant(0)},
 			simulated{"plexsphere_background_leader_refused_transactions_total" + labels, constant(0)},
 			simulated{"plexsphere_background_leader_failed_attempts_total" + labels, constant(0)},
-			simulated{"plexsphere_background_leader_joined_timestamp_seconds" + labels, constant(begin)},
-			simulated{"plexsphere_background_leader_clock_timestamp_seconds" + labels, constant(begin)},
-			simulated{"plexsphere_background_leader_term_start_timestamp_seconds" + lastTerm, constant(begin)},
-			simulated{"plexsphere_background_leader_term_end_timestamp_seconds" + lastTerm, constant(begin)},
 		)
 	}
 	return all

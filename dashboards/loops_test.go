@@ -6,34 +6,26 @@ import (
 )
 
 // Replica a leads, b is a standby, and c is gone. The table is read after 240 seconds.
-func TestLoopsTableShowsProblemsAndDueTimes(t *testing.T) {
+func TestLoopsTableShowsFailuresAndDueTimes(t *testing.T) {
 	t.Parallel()
 	input := []series{claim("a", "1x4"), claim("b", "0x4")}
-	add := func(metric, instance, loop, more, values string) {
-		input = append(input, series{fmt.Sprintf(`%s{deployment="demo",instance=%q,loop=%q%s}`,
-			metric, instance, loop, more), values})
+	add := func(metric, instance, loop, values string) {
+		name := fmt.Sprintf(`%s{deployment="demo",instance=%q,loop=%q}`, metric, instance, loop)
+		input = append(input, series{name, values})
 	}
 	const prefix = "plexsphere_background_loop_"
-	for _, loop := range []string{"Failing", "Stalled", "Overdue"} {
-		add("ALERTS", "a", loop, `,alertstate="firing",alertname="BackgroundLoop`+loop+`"`, "1x4")
-	}
-	for loop, running := range map[string]string{"Failing": "0x4", "late": "0x4", "busy": "1x4", "well": "0x4"} {
-		add(prefix+"running", "a", loop, "", running)
-	}
 	for loop, due := range map[string]string{"late": "10x4", "busy": "10x4", "well": "300x4"} {
-		add(prefix+"due_timestamp_seconds", "a", loop, "", due)
+		add(prefix+"due_timestamp_seconds", "a", loop, due)
 	}
-	add(prefix+"due_timestamp_seconds", "b", "well", "", "0x4")
-	add(prefix+"last_success_timestamp_seconds", "c", "well", "", "40x3 stale")
-	add(prefix+"pass_start_timestamp_seconds", "a", "busy", "", "210x4")
-	add(prefix+"pass_start_timestamp_seconds", "b", "busy", "", "20x4")
-	add(prefix+"consecutive_failures", "a", "busy", "", "2x4")
-	add(prefix+"consecutive_failures", "b", "busy", "", "5x4")
-	add(prefix+"ticks_total", "a", "flaky", `,result="error"`, "0+1x4")
+	add(prefix+"due_timestamp_seconds", "b", "well", "0x4")
+	add(prefix+"last_success_timestamp_seconds", "c", "well", "40x3 stale")
+	add(prefix+"pass_start_timestamp_seconds", "a", "busy", "210x4")
+	add(prefix+"pass_start_timestamp_seconds", "b", "busy", "20x4")
+	add(prefix+"consecutive_failures", "a", "busy", "2x4")
+	add(prefix+"consecutive_failures", "b", "busy", "5x4")
 
 	var checks []any
 	for column, rows := range map[string]map[string]float64{
-		"State":           {"Failing": -5, "Stalled": -4, "Overdue": -3, "late": -2, "flaky": -1, "busy": 0, "well": 0},
 		"Due in":          {"late": -230, "busy": -230, "well": 60},
 		"Last start":      {"busy": 30},
 		"Failed in a row": {"busy": 2},
@@ -54,7 +46,7 @@ func TestLoopsTableShowsProblemsAndDueTimes(t *testing.T) {
 }
 
 // Replica a leads, and b is a standby. The time is 3600.
-func TestOverdueWork(t *testing.T) {
+func TestWorkHasOneLineAmongTheProblems(t *testing.T) {
 	t.Parallel()
 	on := func(instance, name string, value int) series {
 		return series{
@@ -65,45 +57,39 @@ func TestOverdueWork(t *testing.T) {
 	due := func(at int) series { return on("a", "due_timestamp_seconds", at) }
 	began := func(at int) series { return on("a", "pass_start_timestamp_seconds", at) }
 	failed := func(instance string, n int) series { return on(instance, "consecutive_failures", n) }
-	alert := func(name, state string) series {
-		return series{fmt.Sprintf(`ALERTS{deployment="demo",loop="l",alertname=%q,alertstate=%q}`, name, state), "1x60"}
-	}
 	late := lockSeries("leader_job_state", "1x60", `loop="l",verdict="overdue"`)
 	runs, limit := on("a", "running", 1), on("a", "timeout_seconds", 1800)
+	const failing, overdue, overdueInDatabase = "K", "L", "M" // the queries of the list
 	var scenarios []scenario
-	for overdue, cases := range []map[string][]series{{
+	for problem, cases := range map[string]map[string][]series{"": {
 		"not due":                           {due(4000)},
 		"due for 14 minutes":                {due(2760)},
 		"a long run that the exporter sees": {due(0), runs, limit, began(2000), late},
 		"within the limit":                  {due(0), runs, limit, began(2000), failed("a", 0)},
 		"a former leader has failed":        {due(0), runs, limit, began(2000), failed("a", 0), failed("b", 3)},
 		"an old replica within the limit":   {due(2000), runs, limit},
-		"a failure, but due for a moment":   {due(3500), runs, limit, began(3550), failed("a", 1)},
-		"an alert that is only pending":     {due(4000), alert("BackgroundLoopOverdue", "pending")},
 		"only a standby says that it is":    {due(4000), on("b", "due_timestamp_seconds", 0)},
-	}, {
+	}, overdue: {
 		"due for 16 minutes":              {due(2640)},
-		"a job that the leader lacks":     {late},
+		"both witnesses see it":           {due(0), late},
 		"beyond the limit":                {due(0), runs, limit, began(1000)},
 		"without a limit":                 {due(0), runs, began(3500)},
-		"the pass has ended":              {due(0), on("a", "running", 0), limit, began(3500)},
-		"after a failure":                 {due(0), runs, limit, began(3500), failed("a", 1)},
 		"an old replica beyond the limit": {due(1000), runs, limit},
-		"an old replica that fails":       {due(2000), runs, limit, alert("BackgroundLoopFailing", "firing")},
-		"each pass is cut short":          {due(0), runs, limit, began(3500), alert("BackgroundLoopOverdue", "firing")},
-		"a starved Ticker":                {due(4000), alert("BackgroundLoopOverdue", "firing")},
 		"the pass runs on a standby": {
 			due(0), on("b", "running", 1), on("b", "timeout_seconds", 1800), on("b", "pass_start_timestamp_seconds", 3500),
 		},
+	}, overdueInDatabase: {
+		"a job that the leader lacks": {late},
+	}, failing: {
+		"a retry within the limit": {due(0), runs, limit, began(3500), failed("a", 1)},
 	}} {
-		answer := [][]sample{{{`{answer="none"}`, 1}}, {{`{answer="l",loop="l"}`, 0}}}[overdue]
+		want := map[string][]sample{}
+		for _, query := range []string{failing, overdue, overdueInDatabase} {
+			want["deployment.json: Problems: "+query] = map[bool][]sample{true: ofDemo(1, `loop="l"`)}[query == problem]
+		}
 		for name, input := range cases {
-			scenarios = append(scenarios, scenario{
-				name: name, input: append(input, claim("a", "1x60"), claim("b", "0x60")),
-				want: map[string][]sample{
-					"deployment.json: Overdue work: A": answer, fleetColumn + "Overdue": ofDemo(float64(overdue)),
-				},
-			})
+			input = append(input, claim("a", "1x60"), claim("b", "0x60"))
+			scenarios = append(scenarios, scenario{name: name, input: input, want: want})
 		}
 	}
 	runScenarios(t, scenarios...)

@@ -87,7 +87,7 @@ func exported(tb testing.TB) map[string][]string {
 	for name := range r.labels {
 		r.labels[name] = append(r.labels[name], "deployment", "instance", "pod")
 	}
-	r.labels["ALERTS"] = []string{"alertname", "alertstate", "deployment", "loop"}
+	r.labels["ALERTS"] = []string{"alertname", "alertstate", "deployment", "loop", "worker", "datname"}
 	for _, rule := range shippedRules(tb) {
 		if rule.Record != "" {
 			r.labels[rule.Record] = []string{"deployment", "election"}
@@ -127,7 +127,7 @@ func addedLabels(expr string) (labels []string) {
 	for _, match := range regexp.MustCompile(`, "(\w+)", "[^"]*", "\w*", "[^"]*"\s*\)`).FindAllStringSubmatch(expr, -1) {
 		labels = append(labels, match[1])
 	}
-	for _, match := range regexp.MustCompile(`count_values\("(\w+)"`).FindAllStringSubmatch(expr, -1) {
+	for _, match := range regexp.MustCompile(`count_values[^"]*"(\w+)"`).FindAllStringSubmatch(expr, -1) {
 		labels = append(labels, match[1])
 	}
 	return labels

@@ -2,6 +2,8 @@ package dashboards_test
 
 import (
 	"encoding/json"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,12 +40,14 @@ type panel struct {
 	FieldConfig struct {
 		Defaults field `json:"defaults"`
 	} `json:"fieldConfig"`
-	Transformations []struct {
-		ID      string `json:"id"`
-		Options struct {
-			RenameByName map[string]string `json:"renameByName"`
-		} `json:"options"`
-	} `json:"transformations"`
+	Transformations []transformation `json:"transformations"`
+}
+
+type transformation struct {
+	ID      string `json:"id"`
+	Options struct {
+		RenameByName map[string]string `json:"renameByName"`
+	} `json:"options"`
 }
 
 type target struct {
@@ -113,6 +117,11 @@ func (b board) charts() []panel {
 	return charts
 }
 
+// isList reports whether the panel shows the legends of its series as lines.
+func (p panel) isList() bool {
+	return slices.ContainsFunc(p.Transformations, func(t transformation) bool { return t.ID == "reduce" })
+}
+
 // nameOf returns the title of the query's column. Outside a table, it returns the query's letter.
 func (p panel) nameOf(t target) string {
 	for _, transformation := range p.Transformations {
@@ -151,9 +160,11 @@ func allQueries(tb testing.TB) []dashboardQuery {
 	return all
 }
 
-// countsMoreNames reports whether the query has a result only if a panel has no room for all names of faults.
-func (q dashboardQuery) countsMoreNames() bool {
-	return strings.Contains(q.expr, `count_values("more"`)
+// mayBeEmpty reports whether the query has no result for a healthy deployment that has both witnesses. The tests in
+// grafana-plugin/screens draw states in which it has one.
+func (q dashboardQuery) mayBeEmpty() bool {
+	return regexp.MustCompile(`: (Problems|Firing alerts|Not watched): |: (Database says|Who led): [BC]$|` +
+		`: Leader: C$|: Leaders over time: [E-Z]$|: Alerts: A$|: Leaderless DBs$`).MatchString(q.where)
 }
 
 // interpolate replaces the variables with their values, as Grafana does.

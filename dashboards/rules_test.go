@@ -66,17 +66,14 @@ func TestQueriesUseTheSelectedDataSource(t *testing.T) {
 // Queries contain no fixed time range, which would fit only some dashboard ranges and scrape intervals.
 func TestQueriesHaveNoFixedRange(t *testing.T) {
 	window := regexp.MustCompile(`\[([^\]]*)\]`)
-	// These fit any query.
+	// These fit any query. The longest healthy handover looks like a fault for 130 seconds.
 	lastSeen := regexp.MustCompile(`last_over_time\([^\[]*\[(?:\$__range|6h)\]|\[\$__range\] @|` +
-		`failed_attempts_total[^\[]*\[[25]m\]`)
+		`failed_attempts_total[^\[]*\[[25]m\]|\[130s\]`)
 	for _, q := range allQueries(t) {
 		for _, match := range window.FindAllStringSubmatch(lastSeen.ReplaceAllString(q.expr, ""), -1) {
-			want := []string{"$__rate_interval", "$__rate_interval:1m", "$__interval", "$__interval:"}
+			want := []string{"$__rate_interval", "$__interval", "$__interval:15s"}
 			if q.instant {
-				want = []string{"$__range", "$__range:$__interval", "$__range:5m"}
-				if strings.Contains(q.expr, ":$__interval]") { // the steps of a subquery
-					want = append(want, "$__interval")
-				}
+				want = []string{"$__range"}
 			}
 			objective := match[1] == "30d" && strings.Contains(q.expr, "background_leader:exactly_one:bool{")
 			if !slices.Contains(want, match[1]) && !objective {
@@ -172,7 +169,8 @@ func TestPanelsHaveTitleDescriptionAndUnit(t *testing.T) {
 			}
 			refs := map[string]bool{}
 			for _, q := range p.Targets {
-				if refs[q.RefID] || q.Instant == q.Range || (q.LegendFormat == "") != (p.Type == "table") {
+				hasLegend := p.Type != "table" || p.isList()
+				if refs[q.RefID] || q.Instant == q.Range || (q.LegendFormat != "") != hasLegend {
 					t.Errorf("%s: %s: query %s: instant %v, range %v, legend %q; or a duplicate refId", b.file, p.Title, q.RefID,
 						q.Instant, q.Range, q.LegendFormat)
 				}
@@ -217,6 +215,48 @@ func TestDashboardsFitIntoAnAnnotation(t *testing.T) {
 		}
 		if quoted, err := json.Marshal(string(content)); err != nil || len(quoted) > 250<<10 {
 			t.Errorf("%s needs %d bytes: %v", name, len(quoted), err)
+		}
+	}
+}
+
+// People read and repair the queries in Grafana. A variable would only hide their text.
+func TestQueriesAreShort(t *testing.T) {
+	for _, q := range allQueries(t) {
+		if len(q.expr) > 550 {
+			t.Errorf("%s has %d characters", q.where, len(q.expr))
+		}
+	}
+}
+
+// Links contain the id of a panel. So each id stays with its subject, and that of a removed panel stays unused.
+func TestPanelsKeepTheirIDs(t *testing.T) {
+	const removed = ""
+	titles := map[string]map[int]string{
+		"fleet.json": {
+			2: "Deployments", 3: "Without exactly one leader", 5: "Who leads", 6: "Gaps and overlaps", 7: removed,
+			8: "Firing alerts", 9: removed, 10: removed, 11: "Problems", 12: "Leaders over time", 13: "Not watched",
+		},
+		"deployment.json": {
+			2: "Replicas say", 3: "One leader, last 30 days", 4: "Firing alerts", 5: "Current term", 7: "Who leads",
+			8: "Who led", 9: "Leaders over time", 10: "Heartbeat age", 13: "Alerts", 19: "Passes per minute", 21: "Loops",
+			23: "Workers", 25: "Exporter", 28: "Poll duration", 31: "Failed polls per minute",
+			35: "Length of gaps and overlaps", 36: "Gaps and overlaps", 40: "Leader", 41: "Standbys", 42: "Past gaps",
+			43: "Past overlaps", 45: "Passes of each loop", 46: "Problems", 47: "Scheduled jobs", 48: "Database says",
+			49: "Trouble with takeovers", 50: "Not watched",
+		},
+	}
+	for _, id := range []int{11, 12, 14, 15, 16, 17, 20, 22, 26, 27, 29, 30, 33, 34, 37, 38, 39, 44} {
+		titles["deployment.json"][id] = removed
+	}
+	for _, b := range boards(t) {
+		now := map[int]string{}
+		for _, p := range b.Panels {
+			now[p.ID] = p.Title
+		}
+		for id, title := range titles[b.file] {
+			if now[id] != title {
+				t.Errorf("%s: the id %d belongs to %q, want %q", b.file, id, now[id], title)
+			}
 		}
 	}
 }

@@ -54,6 +54,9 @@ func ofDemo(value float64, labels ...string) []sample {
 	return []sample{{`{deployment="demo",` + strings.Join(labels, ",") + `}`, value}}
 }
 
+// named is a result that only gives a name, in this label.
+func named(label string) []sample { return []sample{{"{" + label + "}", 1}} }
+
 // inRow is a result in the row of the default election.
 func inRow(value float64, labels ...string) []sample {
 	return ofDemo(value, append(labels, `election="default"`)...)

@@ -110,7 +110,7 @@ func TestEveryQueryAnswersAtEachScrapeInterval(t *testing.T) {
 	atEachScrapeInterval(t, nil, func(t *testing.T, scrape int) []any {
 		t.Helper()
 		var checks []any
-		for _, q := range slices.DeleteFunc(allQueries(t), dashboardQuery.countsMoreNames) {
+		for _, q := range slices.DeleteFunc(allQueries(t), dashboardQuery.mayBeEmpty) {
 			expr, step := q.inGrafana(t, "5m", time.Second)
 			times := []string{"10m", "10m15s", "10m45s"}
 			if step == "60s" && !q.instant { // Grafana aligns a graph to its step
@@ -129,13 +129,11 @@ func TestGraphsShowOneEventAtEachScrapeInterval(t *testing.T) {
 	t.Parallel()
 	const lock, exporter = `,lock="background-leader"`, `,target="t"`
 	counters := map[string]string{ // by query
-		"Failed polls per minute: A":         "leader_exporter_poll_failures_total{%s" + exporter + "}",
-		"Handovers: A":                       "leader_lock_handover_duration_seconds_bucket{%s" + lock + `,le="+Inf"}`,
-		"Leaders and lock holders: D":        "plexsphere_background_leader_refused_transactions_total{%s}",
-		"Leaders and lock holders: E":        "plexsphere_background_leader_failed_attempts_total{%s}",
-		"Length of gaps and overlaps: A":     "leader_lock_gaps_total{%s" + lock + "}",
-		"Passes per minute: A":               "plexsphere_background_loop_ticks_total{%s" + `,result="error"}`,
-		"Time without exactly one holder: A": "leader_lock_unheld_seconds_total{%s" + lock + "}",
+		"Failed polls per minute: A":     "leader_exporter_poll_failures_total{%s" + exporter + "}",
+		"Trouble with takeovers: B":      "plexsphere_background_leader_refused_transactions_total{%s}",
+		"Trouble with takeovers: C":      "plexsphere_background_leader_failed_attempts_total{%s}",
+		"Length of gaps and overlaps: A": "leader_lock_gaps_total{%s" + lock + "}",
+		"Passes per minute: A":           "plexsphere_background_loop_ticks_total{%s" + `,result="error"}`,
 	}
 	atEachScrapeInterval(t, nil, func(t *testing.T, scrape int) (tests []any) {
 		t.Helper()
@@ -143,10 +141,7 @@ func TestGraphsShowOneEventAtEachScrapeInterval(t *testing.T) {
 		for where := range counters {
 			for _, perPoint := range []time.Duration{time.Second, 2 * time.Minute, 5 * time.Minute} {
 				expr, step := queryAt(t, "deployment.json: "+where).inGrafana(t, "30m", perPoint)
-				seen := fmt.Sprintf("sum(sum_over_time((%s)[30m:%s]))", expr, step)
-				if where != "Handovers: A" { // which shows each in one column
-					seen += " > bool 0"
-				}
+				seen := fmt.Sprintf("sum(sum_over_time((%s)[30m:%s])) > bool 0", expr, step)
 				checks = append(checks, check(seen, "30m", total(1)))
 			}
 		}
@@ -203,9 +198,6 @@ func TestShippedRulesGiveEachEpisodeOnceWithItsLength(t *testing.T) {
 		both := append(slices.Clone(replicas), exporter("leader_lock_gaps_total", 1),
 			exporter("leader_lock_last_gap_seconds", 9), exporter("leader_lock_last_gap_end_timestamp_seconds", 311))
 
-		gap := cells{"Gaps": 1, "Longest gap": 9, "No leader for": 9}
-		overlap := cells{"Overlaps": 1, "Longest overlap": 7, "Several for": 7}
-		titles := []string{"Gaps", "Longest gap", "No leader for", "Overlaps", "Longest overlap", "Several for"}
 		var checks []any
 		for _, c := range []struct {
 			at, timeRange  string
@@ -215,14 +207,15 @@ func TestShippedRulesGiveEachEpisodeOnceWithItsLength(t *testing.T) {
 			{"7m", "1h", 1, 0}, // the series of the rules is still above 0
 			{"13m30s", "1h", 1, 1},
 			{"18m", "1h", 1, 1},
-			{"18m", "11m", 0, 1}, // it is above 0 when the range begins
+			{"18m", "8m", 0, 1},
 		} {
-			for _, title := range titles {
-				expr, _ := queryAt(t, "deployment.json: Gaps and overlaps: "+title).inGrafana(t, c.timeRange, time.Second)
-				checks = append(checks, check("round("+expr+")", c.at, inRow(c.gaps*gap[title]+c.overlaps*overlap[title])))
+			totals := cells{pastGaps: c.gaps, longestGap: 9 * c.gaps, pastOverlaps: c.overlaps, longestOverlap: 7 * c.overlaps}
+			for where, want := range totals.onBoth() {
+				expr, _ := queryAt(t, where).inGrafana(t, c.timeRange, time.Second)
+				checks = append(checks, check("round("+expr+")", c.at, want))
 			}
 		}
-		for letter, length := range map[string]float64{"A": 9, "B": 7} {
+		for letter, length := range map[string]float64{"B": 9, "C": 7} {
 			expr, step := queryAt(t, "deployment.json: Length of gaps and overlaps: "+letter).inGrafana(t, "1h", time.Second)
 			checks = append(checks, check(fmt.Sprintf("max_over_time((%s)[18m:%s])", expr, step), "18m", ofDemo(length)))
 		}

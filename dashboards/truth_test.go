@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -107,7 +108,7 @@ func TestLongPanelsAgreeWithRecordedTerms(t *testing.T) {
 		d.requireHolder(t, term, term.Start.Add(settled))
 	}
 	d.requireFreeLock(t, terms)
-	if jobs := d.ask(t, "deployment.json: Scheduled jobs: State", to); len(jobs) != 1 ||
+	if jobs := d.ask(t, "deployment.json: Scheduled jobs: Order", to); len(jobs) != 1 ||
 		jobs[0].Metric["loop"] != "sse-signing-key-rotation" || jobs[0].Metric["schemaname"] == "" {
 		t.Errorf("the table of jobs has the rows %v", jobs)
 	}
@@ -118,7 +119,7 @@ func TestLongPanelsAgreeWithRecordedTerms(t *testing.T) {
 func (d *demo) requireAnswers(t *testing.T, from, to time.Time) {
 	t.Helper()
 	values := variablesFor("demo", from, to, time.Second)
-	for _, q := range slices.DeleteFunc(allQueries(t), dashboardQuery.countsMoreNames) {
+	for _, q := range slices.DeleteFunc(allQueries(t), dashboardQuery.mayBeEmpty) {
 		if q.where == "deployment.json: Scheduled jobs: Last success" {
 			continue // the demo's job may not have been due yet
 		}
@@ -185,25 +186,24 @@ func (d *demo) requireHolder(t *testing.T, term web.Term, moment time.Time) {
 	t.Helper()
 	name, start := *term.ApplicationName, float64(term.Start.UnixMicro())/1000
 	for _, r := range d.ask(t, "deployment.json: Who leads: A", moment) {
-		leads := r.Metric["replica"] == name
+		leads := r.Metric["instance"] == name
 		if leads != (r.Value.value == 1) {
 			t.Errorf("Who leads at %v: %v; the lock says %s", moment, r, name)
 		}
 	}
-	d.requireValue(t, "deployment.json: Leaders now: A", moment, 1)
-	d.requireValue(t, "deployment.json: Who holds the lock: A", moment, 1, "application_name", name)
-	d.requireValue(t, "deployment.json: Leaders and lock holders: A", moment, 1)
-	d.requireValue(t, "deployment.json: Leaders and lock holders: B", moment, 1)
-	d.requireValue(t, "deployment.json: Current term: Since", moment, start, "application_name", name, "datname",
-		term.Datname)
-	d.requireValue(t, "deployment.json: Session that holds the lock: PID", moment, float64(term.PID), "usename",
-		*term.Usename)
+	for _, where := range []string{
+		replicasSay, databaseSays, "fleet.json: Leaders over time: A", "fleet.json: Leaders over time: B",
+		"fleet.json: Deployments: A", "fleet.json: Who leads: Replicas say", "fleet.json: Who leads: Database says",
+	} {
+		d.requireValue(t, where, moment, 1)
+	}
+	for _, where := range []string{"deployment.json: Leader: B", whoLed, "fleet.json: Who leads: Holder"} {
+		d.requireValue(t, where, moment, 1, "holder", path.Base(name))
+	}
+	d.requireValue(t, "deployment.json: Current term: Name", moment, 1, "application_name", name, "usename", *term.Usename)
+	d.requireValue(t, "deployment.json: Current term: Since", moment, start, "datname", term.Datname)
+	d.requireValue(t, "deployment.json: Current term: PID", moment, float64(term.PID))
 	d.requireValue(t, "deployment.json: New leader", moment, start, "application_name", name)
-	d.requireValue(t, "fleet.json: Deployments: B", moment, 1)
-	d.requireValue(t, "fleet.json: Who leads: Leaders", moment, 1, "deployment", "demo")
-	d.requireValue(t, "fleet.json: Who leads: Lock", moment, 1)
-	d.requireValue(t, "fleet.json: Who leads: Holder", moment, 1, "application_name", name)
-	d.requireValue(t, "fleet.json: Who leads: Leader since", moment, start)
 }
 
 // requireFreeLock checks the panels at times when the lock was free for long enough to be scraped.
@@ -216,9 +216,9 @@ func (d *demo) requireFreeLock(t *testing.T, terms []web.Term) {
 		}
 		moment := *term.StartedAfter
 		t.Logf("the lock was free from %v to %v", end, term.Start)
-		d.requireValue(t, "deployment.json: Who holds the lock: A", moment, 0, "holder", "nobody")
-		d.requireValue(t, "deployment.json: Leaders now: A", moment, 0)
-		d.requireValue(t, "fleet.json: Who leads: Lock", moment, 0)
+		for _, where := range []string{replicasSay, databaseSays, "fleet.json: Problems: B", "fleet.json: Problems: D"} {
+			d.requireValue(t, where, moment, 0)
+		}
 	}
 }
 
@@ -232,19 +232,10 @@ func (d *demo) requireCounts(t *testing.T, terms []web.Term, from, to time.Time)
 			free += term.Start.Sub(*terms[i-1].End).Seconds()
 		}
 	}
-	values := variablesFor("demo", from, to, time.Second)
-	for where, want := range map[string]struct{ value, tolerance float64 }{
-		"deployment.json: In this time range: New terms":       {begun, 0},
-		"deployment.json: In this time range: No holder":       {free, 0.1*free + begun*0.5}, // a poll each 200 ms
-		"deployment.json: Time with one leader: A":             {1 - free/to.Sub(from).Seconds(), 0.05},
-		"deployment.json: In this time range: Several holders": {0, 0},
-		"fleet.json: Locks: New terms":                         {begun, 0},
-	} {
-		i := slices.IndexFunc(allQueries(t), func(q dashboardQuery) bool { return q.where == where })
-		got := d.prometheus.at(t, interpolate(allQueries(t)[i].expr, values), to)
-		if len(got) != 1 || math.Abs(got[0].Value.value-want.value) > want.tolerance {
-			t.Errorf("%s from %v to %v: %v; want %v", where, from, to, got, want)
-		}
+	share := queryAt(t, "deployment.json: Gaps and overlaps: "+ledShare).expr
+	got := d.prometheus.at(t, interpolate(share, variablesFor("demo", from, to, time.Second)), to)
+	if want := 1 - free/to.Sub(from).Seconds(); len(got) != 1 || math.Abs(got[0].Value.value-want) > 0.05 {
+		t.Errorf("the share with a leader from %v to %v: %v; want %v", from, to, got, want)
 	}
 	t.Logf("%d queries; %.0f terms began, the lock was free for %.1f s: %s", len(allQueries(t)), begun, free,
 		strings.Join(holders(terms), ", "))

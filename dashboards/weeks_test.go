@@ -15,8 +15,8 @@ import (
 
 const day = 24 * time.Hour
 
-// The exporter's metrics alone show an outage of 4 minutes, with the steps that Grafana uses for 7 and 14 days. This
-// needs a server, because promtool cannot load so many samples.
+// Without the rules, the dashboards show an outage of 4 minutes, with the steps that Grafana uses for 7 and 14 days.
+// This needs a server, because promtool cannot load so many samples.
 func TestLongOutageIsVisibleInRangesOfWeeks(t *testing.T) {
 	t.Parallel()
 	to := time.Now().Truncate(time.Hour)
@@ -29,7 +29,7 @@ func TestLongOutageIsVisibleInRangesOfWeeks(t *testing.T) {
 		from := to.Add(-length)
 		values := variablesFor("demo", from, to, step)
 		values["$__rate_interval"] = (step + 15*time.Second).String()
-		totals := cells{"Gaps": 1, "Longest gap": 240, "No leader for": 240, "One leader": 1 - 240/length.Seconds()}
+		totals := cells{pastGaps: 1, ledShare: 1 - 240/length.Seconds()}
 		for where, want := range totals.onBoth() {
 			begin := time.Now()
 			got := p.at(t, interpolate(exprs[where], values), to)
@@ -38,12 +38,13 @@ func TestLongOutageIsVisibleInRangesOfWeeks(t *testing.T) {
 				t.Errorf("%s over %v: %v; want %v", where, length, got, want[0].Value)
 			}
 		}
-		for title, want := range map[string]float64{
-			"Who holds the lock": 0, "Leaders and lock holders": 0, "Length of gaps and overlaps": 240,
+		for where, want := range map[string]float64{
+			replicasLine: 0, databaseLine: 0, "deployment.json: Length of gaps and overlaps: A": 240,
+			"fleet.json: Leaders over time: I": 0, // the dot at the end of a gap
 		} {
-			got := p.over(t, interpolate(exprs["deployment.json: "+title+": A"], values), from, to, step)
+			got := p.over(t, interpolate(exprs[where], values), from, to, step)
 			if len(got) != 1 || !slices.ContainsFunc(got[0].Values, func(p point) bool { return p.value == want }) {
-				t.Errorf("%s over %v has no point with the value %v", title, length, want)
+				t.Errorf("%s over %v has no point with the value %v", where, length, want)
 			}
 		}
 	}

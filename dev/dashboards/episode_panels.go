@@ -5,100 +5,71 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/units"
 )
 
-// Panels about gaps and overlaps.
+// How many gaps and overlaps have ended in the time range. A series of the rules returns to 0 after each.
+const (
+	gapsInRange = `max by (deployment, election) (
+  round(increase(leader_lock_gaps_total{}[$__range]))
+  or resets(background_leader:recent_gap:bool{}[$__range])
+    + last_over_time(background_leader:recent_gap:bool{}[$__range])
+)`
+	overlapsInRange = `max by (deployment, election) (
+  resets(background_leader:recent_overlap:seconds{}[$__range])
+  + sgn(last_over_time(background_leader:recent_overlap:seconds{}[$__range]))
+)`
+)
 
-// shareDecimals is enough to tell a gap of 10 seconds in 14 days from 100 %.
-const shareDecimals = 3
-
-func measuredSharePanel() *dashboard.PanelBuilder {
-	return panel{
-		title: "Time with one leader", unit: units.PercentUnit, states: neutralCount(),
-		queries: []query{instantQuery("{{deployment}} {{election}}", measuredShare())},
-		description: "Share of the measured seconds in this time range in which exactly one replica led. It needs the " +
-			"exporter. Time that nobody saw counts neither as good nor as bad.",
-	}.stat().Decimals(shareDecimals)
+func episodeCountPanel(title, expr string) *dashboard.PanelBuilder {
+	return countPanel(title, "sum("+expr+")", faultCount(),
+		"How many ended in this time range, after more than 1.1 check intervals. In a gap no replica leads, and in an "+
+			"overlap several do. Overlaps need the metrics of the Go library and the recording rules.")
 }
 
-func unknownTimePanel() *dashboard.PanelBuilder {
+func objectivePanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Unknown time", unit: units.Seconds, states: neutralCount(),
-		queries: []query{instantQuery("{{deployment}} {{election}}", unknownSeconds())},
-		description: "How long the exporter did not know the state of the lock in this time range. This does not include " +
-			"time in which the exporter did not run.",
-	}.stat().Decimals(1)
+		title: "One leader, last 30 days", unit: units.PercentUnit, states: []state{{0, "", plain}},
+		queries: []query{instantQuery("{{deployment}} {{election}}",
+			maxByElection("avg_over_time(background_leader:exactly_one:bool{}[30d])"))},
+		description: "Share of the time in which exactly one replica claimed to lead, as far as Prometheus keeps it. It " +
+			"needs the recording rules, and forgives faults of up to two minutes.",
+	}.stat().Decimals(2)
 }
 
 func episodeLengthPanel() *dashboard.PanelBuilder {
+	const measured = "leader_lock_last_gap_seconds{} * sgn(increase(leader_lock_gaps_total{}[$__rate_interval]))"
+	recorded := func(kind string) string {
+		return maxByElection("max_over_time(background_leader:recent_" + kind + ":seconds{}[$__rate_interval])")
+	}
 	return panel{
 		title: "Length of gaps and overlaps", unit: units.Seconds, softMax: new(10.0),
 		queries: []query{
-			rangeQuery("gap {{election}}", longestGapInStep()).in(orange),
-			rangeQuery("overlap {{election}}", longestRecorded(overlaps, "$__rate_interval")).in(red),
+			rangeQuery("gap, database says {{election}}", maxByElection(measured)).in(yellow),
+			rangeQuery("gap, replicas say {{election}}", recorded("gap")).in(orange),
+			rangeQuery("overlap, replicas say {{election}}", recorded("overlap")).in(purple),
 		},
-		description: "A peak begins at the end of a gap or an overlap, and its height is the length. Both lines are " +
-			"0 in normal operation. A line is missing if nothing measures it.",
+		description: "A peak begins at the end of a gap or an overlap, and its height is the length.",
 	}.lines()
 }
 
-const aboutEpisodes = "In a gap no replica leads, and in an overlap several do. They count once they have ended, if " +
-	"they lasted longer than 1.1 check intervals. \"No leader for\" also includes short handovers and an ongoing gap. " +
-	"Overlaps are unknown without the replicas' metrics and the recording rules."
-
-func episodesPanel() *dashboard.PanelBuilder {
-	return panel{title: "Gaps and overlaps", description: aboutEpisodes}.table(
-		[]label{{"election", "Election", 0}, {"deployment", "", 0}},
-		append(episodeColumns(), column{
-			title: "Last without a leader", unit: units.DateTimeFromNow, missing: "not seen", width: 170,
-			query: "1000 * " + maxByElection(lockSelector("leader_lock_last_gap_end_timestamp_seconds")) + " > 0",
-		})...,
-	)
-}
-
-func fleetEpisodesPanel() *dashboard.PanelBuilder {
-	return panel{title: "Gaps and overlaps", description: aboutEpisodes + " The lowest share comes first."}.table(
-		[]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}},
-		append([]column{
-			{
-				title: "One leader", query: measuredShare(), unit: units.PercentUnit, decimals: shareDecimals, sorts: true,
-				width: 110,
-			},
-			secondsColumn("Unknown for", unknownSeconds()),
-		}, episodeColumns()...)...,
-	)
-}
-
-func episodeColumns() []column {
-	return []column{
-		{title: "Gaps", query: gapsInRange(), unit: units.NoUnit, states: problems(), width: 90},
-		secondsColumn("Longest gap", longestGapInRange()),
-		secondsColumn("No leader for", leaderlessSeconds()),
-		{
-			title: "Overlaps", query: overlapsInRange(), unit: units.NoUnit,
-			states: problems(), width: 90,
-		},
-		secondsColumn("Longest overlap", longestRecorded(overlaps, "$__range")),
-		secondsColumn("Several for", replicaSeconds(overlaps)),
+func totalsPanel() *dashboard.PanelBuilder {
+	seconds := func(name string) string { return "increase(leader_lock_" + name + "_seconds_total{}[$__range])" }
+	// In a ratio, it does not matter how many exporters watched, together or after each other.
+	led := column{
+		title: "Database: led", unit: units.PercentUnit, decimals: 3, sorts: true,
+		query: "sum by (deployment, election) (" + seconds("led") + ")\n/ sum by (deployment, election) (" +
+			seconds("led") + " + " + seconds("leaderless") + ")",
 	}
-}
-
-func secondsColumn(title, query string) column {
-	return column{title: title, query: query, unit: units.Seconds, decimals: 1, width: 135}
-}
-
-func replicaTermsPanel() *dashboard.PanelBuilder {
-	moment := func(title, series, missing string) column {
-		return column{title: title, query: "1000 * " + byReplica(series), unit: units.DatetimeISO, missing: missing}
+	unseen := column{title: "Database: unknown", unit: units.Seconds, query: maxByElection(seconds("unknown"))}
+	longest := func(kind string) column {
+		return column{
+			title: "Replicas: longest " + kind, unit: units.Seconds, decimals: 1,
+			query: maxByElection("max_over_time(background_leader:recent_" + kind + ":seconds{}[$__range])"),
+		}
 	}
-	const last, never = `ago="0"`, "has not led"
 	return panel{
-		title: "Last term of each replica",
-		description: "When each replica joined the election and when it last led, by the database's clock. The end of " +
-			"a term moves while the term lasts. The recording rules find gaps and overlaps in these times.",
-	}.table(
-		[]label{{"replica", "Replica", 0}, {"election", "Election", 90}, {"deployment", "", 0}},
-		moment("Joined", selector("plexsphere_background_leader_joined_timestamp_seconds"), unknown),
-		moment("Led from", selectorWith("plexsphere_background_leader_term_start_timestamp_seconds", last), never),
-		moment("Led until", selectorWith("plexsphere_background_leader_term_end_timestamp_seconds", last), never),
-		moment("Last scrape", selector("plexsphere_background_leader_clock_timestamp_seconds"), unknown),
-	)
+		title: "Gaps and overlaps",
+		description: "\"Led\" is a share of the time that the exporter saw, and even a healthy handover lowers it. An " +
+			"outage of the database is unknown time, here that of the exporter with the most. The replicas' columns need " +
+			"the recording rules.",
+	}.table([]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}},
+		led, unseen, longest("gap"), longest("overlap"))
 }

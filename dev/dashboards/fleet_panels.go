@@ -1,83 +1,56 @@
 package dashboards
 
 import (
+	"github.com/grafana/grafana-foundation-sdk/go/common"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 	"github.com/grafana/grafana-foundation-sdk/go/units"
 )
 
-// Panels about all deployments.
+// Panels that count and list all deployments.
+
+func countDeployments(expr string) string { return "count(group by (deployment) (" + expr + "))" }
 
 func deploymentsPanel() *dashboard.PanelBuilder {
-	return panel{
-		title: "Deployments", unit: exactCount, states: neutralCount(),
-		queries: []query{
-			instantQuery("deployments", allDeployments()),
-			instantQuery("with one leader", healthyDeployments()),
-		},
-		description: "Number of deployments, and of those in which each election has exactly one leader. Both " +
-			"numbers are equal in normal operation. A deployment counts if Prometheus has scraped its replicas or its " +
-			"exporter within the last 6 hours.",
-	}.stat()
+	return countPanel("Deployments", countDeployments("plexsphere_background_leader{} or leader_lock_up{}"),
+		[]state{{0, "", plain}}, "How many deployments Prometheus scrapes a replica or an exporter of.")
 }
 
 func unhealthyPanel() *dashboard.PanelBuilder {
+	options := statOptions(common.BigValueColorModeValue, 20)
+	options.Orientation, options.TextMode = common.VizOrientationVertical, common.BigValueTextModeValueAndName
 	return panel{
-		title: "Deployments without exactly one leader", unit: exactCount, states: countOf(red),
+		title: "Without exactly one leader", unit: exactCount, states: faultCount(),
 		queries: []query{
-			instantQuery("no leader", leaderlessDeployments()),
-			instantQuery("several leaders", deployments(claims()+" > 1")),
-			instantQuery("no replica is scraped", unscrapedDeployments()),
-			instantQuery("leader without the lock", deployments(withoutTheLock())),
+			instantQuery("replicas say", countDeployments(replicasSay+" != 1")+"\nor 0 * count(plexsphere_background_leader{})"),
+			instantQuery("database says", countDeployments(databaseSays+" == 0")+"\nor 0 * count(leader_lock_held{})"),
 		},
-		description: "All numbers are 0 in normal operation. During a handover, a deployment has no leader for a few check " +
-			"intervals. \"No replica is scraped\" counts deployments whose replicas have vanished, and those that have " +
-			"neither scraped replicas nor an exporter that reaches a primary.",
-	}.stat()
+		description: "How many deployments have an election with no leader or several, according to each witness.",
+	}.stat().Options(options)
 }
 
 func fleetPanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Who leads",
-		description: "One row per election of a deployment. Gaps and overlaps are totals for " +
-			"the selected time range. \"Unknown\" means that Prometheus does not scrape the replicas or the exporter, or that " +
-			"the exporter cannot reach its server. \"Blocked\" means that the holder of the lock does not lead. " +
-			"Faults come first. Click a name to open the deployment's dashboard.",
+		title: "Who leads", missing: "-",
+		description: "One row for each election. \"Leaderless DBs\" counts databases that have lost their leader while " +
+			"another has one. Gaps and overlaps are totals for the time range. Click a name for details.",
 	}.table(
-		[]label{
-			{"deployment", "Deployment", 0},
-			{"holder", "Lock holder", 0},
-			{"election", "Election", 80},
-			{"application_name", "", 0},
-		},
-		column{title: "Leaders", query: leaderState(), states: leaders(), width: 170},
-		column{title: "Lock", query: holderState(), states: lockState(), width: 78},
-		column{title: "Standbys", query: standbys(), states: reserve(), width: 80},
-		column{title: "Gaps", query: gapsInRange(), states: problems(), width: 78},
-		column{title: "Overlaps", query: overlapsInRange(), states: problems(), width: 80},
-		column{title: "Failing", query: numberOfFailing(), states: problems(), width: 78},
-		column{title: "Overdue", query: numberOfOverdueLoops(), states: problems(), width: 80},
-		column{title: "Exporter", query: serverUp(), states: upState(), width: 80},
-		column{title: "Firing alerts", query: numberOfFiringAlerts(), states: problems(), width: 100},
-		column{title: "Holder", hidden: true, query: currentHolder()}, // for the label holder
+		[]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}, {"holder", "Lock holder", 275}},
+		column{title: "Replicas say", query: replicasSay, states: leaders(), missing: "not scraped", width: 115},
+		column{title: "Database says", query: databaseSays, states: leaders(), width: 125},
 		column{
-			title: "Leader since",
-			query: "1000 * " +
-				maxByElection(worstDatabases(ifLeading(lockSelector("leader_lock_term_start_timestamp_seconds")))),
-			unit: units.DateTimeFromNow, width: 130,
+			title: "Leaderless DBs", states: faultCount(), missing: "-", width: 130,
+			query: "count by (deployment, election) (" + lostDatabases("leader_lock_led{}") + ")",
 		},
-		column{title: "Order", hidden: true, sorts: true, query: rowOrder()},
-	).OverrideByName("Deployment", linkToDeployment())
-}
-
-func fleetLocksPanel() *dashboard.PanelBuilder {
-	return panel{
-		title: "Locks",
-		description: "The time since the last statement of each lock's holder. New terms and free time are totals for " +
-			"the selected time range.",
-	}.table(
-		[]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}},
-		secondsColumn("Heartbeat age", maxByElection(lockSelector("leader_lock_holder_heartbeat_age_seconds"))),
-		column{title: "New terms", query: termsInRange(), width: 95},
-		secondsColumn("Lock free for", secondsInRange("leader_lock_unheld_seconds_total")),
-	)
+		column{title: "Standbys", query: standbys, states: reserve(), width: 95},
+		column{title: "Past gaps", query: gapsInRange, states: faultCount(), width: 95},
+		column{title: "Past overlaps", query: overlapsInRange, states: faultCount(), width: 120},
+		column{
+			title: "Leads for", unit: units.Seconds, missing: "-", width: 100,
+			query: "min by (deployment, election) (leader_lock_term_age_seconds{})",
+		},
+		column{
+			title: "Holder", hidden: true,
+			query: "max by (deployment, election, holder) (" + named("leader_lock_holder_info{}") + ")",
+		},
+	).WithTransformation(sortBy("Deployment")).OverrideByName("Deployment", linkToDeployment())
 }

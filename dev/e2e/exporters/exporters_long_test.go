@@ -266,15 +266,16 @@ scrape_configs:
 			p.await(t, `leader_lock_held`, labels+`\] 1$`)
 			p.await(t, `leader_lock_holder_info`,
 				`application_name:replica-1 client_addr:127.0.0.1 `+labels+` usename:postgres\] 1$`)
-			p.await(t, panel(t, "Leaders now"), ` 1$`)
-			p.await(t, panel(t, "Who holds the lock"), `holder:replica-1\] 1$`)
+			p.await(t, panel(t, "Replicas say"), ` 1$`)
+			p.await(t, panel(t, "Database says"), ` 1$`)
+			p.await(t, panel(t, "Who led"), `holder:replica-1\] 1$`)
 			p.await(t, panel(t, "Exporter"), `\] 1$`)
 			p.await(t, missing(t), "")
 
 			leading.stop()
 			p.await(t, `leader_lock_held`, labels+`\] 0$`)
 			p.await(t, `leader_lock_holder_info`, "")
-			p.await(t, panel(t, "Who holds the lock"), `holder:nobody\] 0$`)
+			p.await(t, panel(t, "Database says"), ` 0$`)
 			p.await(t, missing(t), `deployment:prod\] 1$`)
 
 			if strings.Contains(db.Server.Log(), "trapped") {

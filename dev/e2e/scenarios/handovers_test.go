@@ -173,13 +173,14 @@ func measureShare(t *testing.T, d *probed) {
 	d.awaitRules(t, slices.MaxFunc([]time.Time{time.Now(), begin.Add(window - 3*probeScrape)}, time.Time.Compare))
 	span := time.Since(begin).Round(time.Second)
 	shown := d.number(t, strings.NewReplacer("${deployment:regex}", d.Name, "${lock:regex}", "background-leader",
-		"$__range", span.String()).Replace(panelQuery(t, "Time with one leader")))
+		"$__range", span.String()).Replace(panelQuery(t, "Gaps and overlaps")))
 	truth := 1 - free.Seconds()/span.Seconds()
 	if t.Logf("the dashboard shows %.3f for %.3f", shown, truth); math.Abs(shown-truth) > 0.02 {
 		t.Error("want the share within two points")
 	}
 }
 
+// panelQuery returns the first query of a panel.
 func panelQuery(t *testing.T, title string) string {
 	t.Helper()
 	type panel struct {

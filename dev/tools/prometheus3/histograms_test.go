@@ -31,7 +31,7 @@ func TestPanelsWorkWithNativeHistogramsAlone(t *testing.T) {
 	if err := json.Unmarshal([]byte(variables.Replace(string(content))), &board); err != nil {
 		t.Fatal(err)
 	}
-	want := map[string][]float64{"Handovers": {16}, "Passes of each loop": {1.5, 1.95}, "Poll duration": {1.5, 1.99}}
+	want := map[string][]float64{"Passes of each loop": {1.5, 1.95}, "Poll duration": {1.5, 1.99}}
 	got := map[string][]float64{}
 	histogram := regexp.MustCompile(`(\w+)_(?:bucket|sum)\{`)
 	for _, row := range board.Panels {
@@ -48,7 +48,7 @@ func TestPanelsWorkWithNativeHistogramsAlone(t *testing.T) {
 	}
 }
 
-// onNativeHistogram returns the value of the query, or its count if it is a histogram.
+// onNativeHistogram returns the value of the query.
 func onNativeHistogram(t *testing.T, metric, expr string) float64 {
 	t.Helper()
 	const minute = model.Duration(time.Minute)
@@ -60,9 +60,6 @@ func onNativeHistogram(t *testing.T, metric, expr string) float64 {
 	samples, err := s.query(t.Context(), expr, timeOf(10*minute))
 	if err != nil || len(samples) != 1 {
 		t.Fatalf("%s: %v, %v", expr, samples, err)
-	}
-	if samples[0].H != nil {
-		return samples[0].H.Count
 	}
 	return samples[0].F
 }
