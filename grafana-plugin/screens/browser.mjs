@@ -33,7 +33,7 @@ const html = '<!doctype html><meta charset="utf-8"><link rel="stylesheet" href="
  * openBrowser starts Chromium, whose clock stands still at this time, in seconds. draw takes panels that have their
  * answers in the property frames. It returns what they show as shown, and the illegible texts as faults.
  */
-export async function openBrowser(time) {
+export async function openBrowser(time, theme = 'dark') {
   const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
   const args = ['--disable-lcd-text']; // letters with coloured edges make a picture larger
   const [browser, bundled] = await Promise.all([chromium.launch({ executablePath, args }), bundle()]);
@@ -53,7 +53,7 @@ export async function openBrowser(time) {
   const errors = [];
   page.on('pageerror', (error) => errors.push(error));
   await page.clock.setFixedTime(1000 * time);
-  await page.goto('http://localhost/');
+  await page.goto(`http://localhost/#${theme}`);
   return {
     async draw(panels) {
       const result = await page.evaluate((given) => globalThis.draw?.(given), panels);

@@ -6,19 +6,22 @@ export const always = [start, Infinity];
 export const until = (time) => [start, time];
 export const from = (time) => [time, Infinity];
 
+/** only keeps the series that match the pattern. */
+export const only = (pattern, input) => input.filter((one) => pattern.test(one.series));
+
 const within = ([begin, end], time) => begin <= time && time < end;
 
 /**
  * deployment returns what Prometheus scrapes. terms says when each replica claims to lead, and holders when each
  * session holds the lock. failures has the leader's failures in a row by loop, and jobs the exporter's verdict by job.
  * replicasScraped limits when the replicas are scraped. beside is a second database, which is given in the same way.
- * By default, replica a leads, all is well, and the exporter reports no jobs.
+ * The scrapes go on until end. By default, replica a leads, all is well, and the exporter reports no jobs.
  */
 export function deployment({ terms = { a: always, b: never, c: never }, holders = terms, ...rest } = {}) {
-  const { labels, scraped = always, database = always, due = now + 60, failures = { invoices: 0 }, jobs } = rest;
-  const { replicasScraped = always, datname = 'app', beside } = rest;
+  const { end = now, labels, scraped = always, database = always, due = end + 60, failures = { invoices: 0 } } = rest;
+  const { replicasScraped = always, datname = 'app', beside, jobs } = rest;
   const metric = (name, more, value) =>
-    series(name, { deployment: 'prod', ...labels, ...more }, (t) => (within(scraped, t) ? value(t) : undefined));
+    series(name, { deployment: 'prod', ...labels, ...more }, (t) => (within(scraped, t) ? value(t) : undefined), end);
 
   const replicas = Object.entries(terms).flatMap(([instance, term]) => {
     const own = (name, value, more) =>
@@ -34,9 +37,8 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
       lastTerm('leader_term_start_timestamp_seconds', () => term[0]),
       lastTerm('leader_term_end_timestamp_seconds', (t) => Math.min(t, term[1])),
       own('loop_due_timestamp_seconds', (t) => (within(term, t) ? due : undefined), { loop: 'invoices' }),
-      // Older releases keep their count on a standby.
       ...Object.entries(failures).map(([loop, count]) =>
-        own('loop_consecutive_failures', (t) => (within(term, t) ? count * (t > now - 60) : 1), { loop })
+        own('loop_consecutive_failures', (t) => (within(term, t) ? count * (t > end - 60) : 0), { loop })
       ),
     ];
   });
@@ -47,23 +49,28 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
   const holder = (t) => names.findLast((name) => within(holders[name], t));
   const polled = (name, value, more) =>
     metric(`leader_lock_${name}`, { ...lock, ...more }, (t) => (within(database, t) ? value(holder(t), t) : undefined));
+  const led = Object.entries(holders).flatMap(([name, term]) => (name === 'psql' ? [] : [term]));
+  const ledFor = (t) => led.reduce((sum, [begin, stop]) => sum + Math.max(0, Math.min(t, stop) - begin), 0);
+  const endsGap = ([begin]) => begin > 0 && !led.some((term) => term[0] < begin && term[1] > begin - 6);
   const schema = { ...target, datname, schemaname: 'public' };
   const verdicts = Object.entries(jobs ?? {}).flatMap(([loop, state]) => {
     const job = (name, value, more) => metric(`leader_job_${name}`, { ...lock, ...schema, loop, ...more }, value);
     return [
-      job('state', (t) => t > now - 60 || undefined, { verdict: state }),
-      job('due_timestamp_seconds', () => 3600),
+      job('state', (t) => t > end - 60 || undefined, { verdict: state }),
+      job('due_timestamp_seconds', () => end + 3000),
       job('last_success_timestamp_seconds', () => (state === 'failing' ? undefined : 60)),
     ];
   });
-  return [
+  const all = [
     ...replicas,
     ...verdicts,
-    ...(beside ? deployment({ replicasScraped: never, datname: 'second', ...beside }) : []),
+    ...(beside ? deployment({ end, replicasScraped: never, datname: 'second', ...beside }) : []),
     ...(jobs ? ['readable', 'attempts_readable'] : []).map((name) => metric(`leader_jobs_${name}`, schema, () => 1)),
     metric('leader_lock_up', target, (t) => within(database, t)),
     metric('leader_lock_database_in_recovery', target, (t) => (within(database, t) ? 0 : undefined)),
     metric('leader_lock_terms_total', lock, (t) => names.filter((name) => holders[name][0] <= t).length),
+    metric('leader_lock_led_seconds_total', lock, ledFor),
+    metric('leader_lock_gaps_total', lock, (t) => led.filter((term) => term[0] <= t && endsGap(term)).length),
     metric('leader_lock_last_gap_seconds', lock, () => 0),
     metric('leader_lock_last_gap_end_timestamp_seconds', lock, () => 0),
     polled('held', Boolean),
@@ -74,4 +81,5 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
     polled('term_age_seconds', (name, t) => name && t - holders[name][0]),
     ...names.map((one) => polled('holder_info', (name) => name === one || undefined, { application_name: one })),
   ];
+  return all.filter(({ values }) => /\d/.test(values));
 }

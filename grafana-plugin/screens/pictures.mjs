@@ -1,4 +1,5 @@
-// Writes a picture of each dashboard's first screen into the folder that the argument names.
+// Writes a picture of each dashboard's first screen into the folder that the argument names. With a theme and the name
+// of a state as further arguments, such as: light "a gap", it draws that state instead. "many broken" fills the lists.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,36 +7,54 @@ import { join } from 'node:path';
 import { firstScreen, openBrowser } from './browser.mjs';
 import { deployment, from, never, until } from './deployment.mjs';
 import { answer, now } from './prometheus.mjs';
+import { manyBroken, states } from './states.mjs';
+
+const [folder, theme, state] = process.argv.slice(2);
 
 // The time of promtool begins in 1970. The database and the browser get a later one.
-const epoch = Date.parse('2026-12-01T09:20:00Z') / 1000;
+const epoch = Date.parse('2026-12-01T09:02:00Z') / 1000;
+const end = state ? now : 3600;
 const onLaterClock = ({ series, values }) => ({
   series,
-  values: series.includes('_timestamp_seconds') ? values.replace(/-?[\d.]+/g, (time) => epoch + Number(time)) : values,
+  values:
+    series.startsWith('leader_job_') && series.includes('_timestamp_seconds')
+      ? values.replace(/-?[\d.]+/g, (time) => epoch + Number(time))
+      : values,
 });
 
-const service = (name, since, more) =>
-  deployment({
-    labels: { deployment: name },
-    terms: { [`${name}-7d9f-x2x`]: from(since), [`${name}-7d9f-k8p`]: never, [`${name}-7d9f-m4q`]: never },
-    ...more,
-  });
-const shop = service('shop', -3 * 86400, { jobs: { backup: 'running', invoices: 'failing', newsletter: 'ok' } });
+function service(name, terms, more) {
+  const pods = Object.entries(terms).map(([pod, term]) => [`${name}-7d9f-${pod}`, term]);
+  return deployment({ end, labels: { deployment: name }, terms: Object.fromEntries(pods), ...more });
+}
+
+// Two handovers, a gap of five minutes, and an overlap of four.
+const shop = service(
+  'shop',
+  { x2x: until(500), k8p: [502, 1100], w7t: [1400, 2300], r2d: [2060, 3000], m4h: from(3002) },
+  { jobs: { backup: 'running', invoices: 'failing', newsletter: 'ok' } }
+);
 const inputs = {
   deployment: shop,
   fleet: [
     ...shop,
-    ...service('search', -5 * 3600),
-    ...service('mail', -9 * 86400),
-    ...service('billing', 0, { terms: { 'billing-5c6b-w7t': until(100), 'billing-5c6b-r2d': never } }),
+    ...service('search', { x2x: from(-5 * 3600), k8p: never }),
+    ...service('mail', { m4q: from(-9 * 86400), k8p: never }),
+    ...service('billing', { w7t: until(3200), r2d: never }),
   ],
 };
 
-const browser = await openBrowser(epoch + now);
+if (state === 'many broken') {
+  const twenty = Array.from({ length: 20 }, (_, i) => [`job-${i}`, 'failing']);
+  Object.assign(inputs, { deployment: deployment({ jobs: Object.fromEntries(twenty) }), fleet: manyBroken });
+} else if (state) {
+  Object.assign(inputs, { deployment: states[state].given, fleet: states[state].given });
+}
+const browser = await openBrowser(epoch + end, theme);
 for (const [name, input] of Object.entries(inputs)) {
   const board = JSON.parse(readFileSync(`../dashboards/${name}.json`, 'utf8'));
-  const { faults } = await browser.draw(answer([firstScreen(board)], input.map(onLaterClock))[0]);
-  await browser.save(join(process.argv[2], `dashboard-${name}.png`));
+  const [panels] = answer([firstScreen(board)], input.map(onLaterClock), { end, step: 30, epoch });
+  const { faults } = await browser.draw(panels);
+  await browser.save(join(folder, `dashboard-${name}.png`));
   assert.deepEqual(faults, []);
 }
 await browser.close();

@@ -1,211 +1,284 @@
 // States of a deployment, and how the first screens differ from those of a healthy one.
-import { always, from, never, until } from './deployment.mjs';
+import { always, deployment, from, never, only, until } from './deployment.mjs';
+import { series } from './prometheus.mjs';
 
-const unknown = 'unknown (grey)';
+const [one, none, two, unknown] = ['1 leader (green)', 'no leader (red)', '2 leaders (red)', 'unknown (grey)'];
 
-/** Titles of the deployment's panels are plain, those of the fleet start with "fleet". */
+/**
+ * Both dashboards have the lists and the marks of the graph. All lines of problems and alerts are red. red says whether
+ * a screen has anything red: "always", "never" or only "with rules".
+ */
 export const healthy = {
-  Leader: 'a (green)',
-  'Leaders now': '1 leader (green)',
-  Standbys: '2 (green)',
-  Gaps: '0 (green)',
-  Overlaps: '0 (green)',
-  'Failing work': 'none (green)',
-  'Overdue work': 'none (green)',
-  'Firing alerts': 'none (green)',
-  'Current term': 'a, yes (green)',
-  'Scheduled jobs':
-    'No exporter reports jobs: there are none, or it is too old, has "jobs: none", or is not scraped. (grey)',
-  'fleet: failing work, in the table': 'none (green), 0 (plain)',
-  'fleet: all, with one leader': '1 (plain), 1 (plain)',
-  'fleet: none, several, not scraped, no lock': '0 (green), 0 (green), 0 (green), 0 (green)',
-  'fleet: holder, leaders, lock, exporter': 'a, 1 leader (green), held (green), up (green)',
-  'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 0 (plain), 0 (plain)',
+  red: 'never',
+  replicas: one,
+  database: one,
+  leader: ['a'],
+  problems: [],
+  alerts: [],
+  notWatched: [],
+  marks: [],
+  'standbys, gaps, overlaps': '2 (plain), 0 (plain), 0 (plain)',
+  jobs: 'No exporter reports jobs.',
 };
 
-const handedOver = {
-  Leader: 'b (green)',
-  'Current term': 'b, yes (green)',
-  'fleet: holder, leaders, lock, exporter': 'b, 1 leader (green), held (green), up (green)',
-};
-
+const counts = 'standbys, gaps, overlaps';
+const [missing, work, lock, rules] = [
+  'BackgroundLeaderMissing',
+  'loops and workers',
+  'the lock (no exporter)',
+  'alerts (no rules)',
+];
 const stopped = { a: until(100), b: never, c: never };
+
 const leaderless = {
-  Leader: 'no leader (red)',
-  'Leaders now': 'no leader (red)',
-  Standbys: '3 (green)',
-  'Failing work': unknown,
-  'fleet: failing work, in the table': `${unknown}, ${unknown}`,
-  'Overdue work': unknown,
-  'Firing alerts': 'BackgroundLeaderMissing (red)',
-  'Current term': 'nobody, no (red)',
-  'fleet: all, with one leader': '1 (plain), 0 (plain)',
-  'fleet: none, several, not scraped, no lock': '1 (red), 0 (green), 0 (green), 0 (green)',
-  'fleet: holder, leaders, lock, exporter': 'nobody, no leader (red), free (red), up (green)',
-  'fleet: gaps, overlaps, overdue, alerts': `0 (plain), 0 (plain), ${unknown}, 1 (red)`,
+  red: 'always',
+  replicas: none,
+  database: none,
+  leader: [],
+  problems: ['No replica leads', 'Nobody holds the lock'],
+  alerts: [missing],
+  marks: ['red'],
+  [counts]: '3 (plain), 0 (plain), 0 (plain)',
 };
-
-const unwatched = {
-  'Failing work': 'loops and workers are not watched (grey)',
-  'fleet: failing work, in the table': `loops and workers of some deployments are not watched (grey), ${unknown}`,
+const severalLead = {
+  red: 'always',
+  replicas: two,
+  leader: ['b'],
+  problems: ['Several replicas lead'],
+  alerts: ['BackgroundLeaderMultiple'],
+  marks: ['purple'],
+  [counts]: '1 (plain), 0 (plain), 0 (plain)',
 };
-
-// Only replicas can tell of several leaders, or of one without the lock, so the fleet omits these two numbers.
 const exporterAlone = {
-  Standbys: unknown,
-  Overlaps: unknown,
-  ...unwatched,
-  'Overdue work': unknown,
-  'fleet: none, several, not scraped, no lock': '0 (green), 0 (green)',
-  'fleet: gaps, overlaps, overdue, alerts': `0 (plain), ${unknown}, ${unknown}, 0 (plain)`,
+  replicas: 'not scraped (grey)',
+  notWatched: [work],
+  [counts]: `${unknown}, 0 (plain), ${unknown}`,
 };
-
+const nothing = { ...exporterAlone, database: unknown, leader: [], notWatched: ['everything (no metrics)'] };
+const noExporter = { red: 'with rules', database: unknown, alerts: ['LeaderExporterDown'], notWatched: [lock] };
 const oneOfTwo = {
   ...leaderless,
   ...exporterAlone,
-  'Current term': 'nobody, no (red); a, yes (green)',
-  'fleet: none, several, not scraped, no lock': '1 (red), 0 (green)',
-  'fleet: gaps, overlaps, overdue, alerts': `0 (plain), ${unknown}, ${unknown}, 1 (red)`,
+  database: `${one}, ${none}`,
+  leader: ['a'],
+  problems: ['No leader in database second'],
+  alerts: [`${missing} second`],
 };
+const faulty = (...problems) => ({ red: 'always', problems });
 
-const failing = (name) => ({
-  'Failing work': `${name} (red)`,
-  'fleet: failing work, in the table': `${name} (red), 1 (red)`,
+const unscraped = (more) => deployment({ replicasScraped: never, ...more });
+const election = (name, more) => deployment({ labels: { election: name }, ...more });
+const renamed = (input, old, name) => input.map((each) => ({ ...each, series: each.series.replace(old, name) }));
+const secondExporter = (more) => renamed(unscraped(more), 'instance="exporter"', 'instance="second"');
+const ofSQLExporter = (more) => only(/^leader_lock_(up|held|holder_info)\{/, deployment(more));
+const withOnlyTheGauge = (more) => only(/^(leader_|plexsphere_background_leader\{)/, deployment(more));
+const gaugeAlone = (standbys) => ({ notWatched: [work], [counts]: `${standbys} (plain), 0 (plain), ${unknown}` });
+const withJobs = (jobs) => ({
+  given: deployment({ jobs }),
+  jobs: Object.entries(jobs)
+    .map(([name, state]) => `${name}, ${state} (${{ ok: 'green', running: 'blue', paused: 'orange' }[state] ?? 'red'})`)
+    .join('; '),
 });
-
+const all = (names, state) => Object.fromEntries(names.map((name) => [name, state]));
+const numbered = (prefix, length) => Array.from({ length }, (_, i) => prefix + String(i).padStart(2, '0'));
 const six = ['archive', 'backup', 'cleanup', 'digest', 'export', 'invoices'];
-const sixInRed = six.map((name) => `${name} (red)`).join(', ');
+const [failing, late] = [numbered('failing-', 9), numbered('late-', 7)];
+const pod = 'payments-worker-7d9f8c6b5d-x2x4q';
 
 export const states = {
-  healthy: {},
-  'a gap': { given: { terms: stopped }, ...leaderless },
+  healthy: { given: deployment() },
+  'a healthy handover': { given: deployment({ terms: { a: until(480), b: from(484), c: never } }), leader: ['b'] },
+  'a gap': { given: deployment({ terms: stopped }), ...leaderless },
   'a gap that has ended': {
-    given: { terms: { a: until(482), b: from(492), c: never } },
-    ...handedOver,
-    Gaps: '1 (red)',
-    'Firing alerts': 'BackgroundLeaderGap (red)',
-    'fleet: gaps, overlaps, overdue, alerts': '1 (red), 0 (plain), 0 (plain), 1 (red)',
+    given: deployment({ terms: { a: until(482), b: from(490), c: never } }),
+    red: 'always',
+    leader: ['b'],
+    alerts: ['BackgroundLeaderGap'],
+    marks: ['red'],
+    [counts]: '2 (plain), 1 (red), 0 (plain)',
   },
-  'an overlap': {
-    given: { terms: { a: always, b: from(100), c: never } },
-    Leader: 'several leaders (red)',
-    'Leaders now': '2 leaders (red)',
-    Standbys: '1 (green)',
-    'Firing alerts': 'BackgroundLeaderMultiple (red)',
-    'Current term': 'b, yes (green)',
-    'fleet: all, with one leader': '1 (plain), 0 (plain)',
-    'fleet: none, several, not scraped, no lock': '0 (green), 1 (red), 0 (green), 0 (green)',
-    'fleet: holder, leaders, lock, exporter': 'b, 2 leaders (red), held (green), up (green)',
-    'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 0 (plain), 1 (red)',
-  },
+  'an overlap': { given: deployment({ terms: { a: always, b: from(100), c: never } }), ...severalLead },
   'an overlap that has ended': {
-    given: { terms: { a: until(492), b: from(482), c: never } },
-    ...handedOver,
-    Overlaps: '1 (red)',
-    'Firing alerts': 'BackgroundLeaderOverlap (red)',
-    'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 1 (red), 0 (plain), 1 (red)',
+    given: deployment({ terms: { a: until(494), b: from(482), c: never } }),
+    red: 'with rules',
+    leader: ['b'],
+    alerts: ['BackgroundLeaderOverlap'],
+    marks: ['purple'],
+    [counts]: '2 (plain), 0 (plain), 1 (red)',
   },
   'a leader without the lock': {
-    given: { holders: stopped },
-    Leader: 'leader without the lock (red)',
-    'Leaders now': 'leader without the lock (red)',
-    'Firing alerts': 'BackgroundLeaderPhantom (red)',
-    'Current term': 'nobody, no (red)',
-    'fleet: all, with one leader': '1 (plain), 0 (plain)',
-    'fleet: none, several, not scraped, no lock': '0 (green), 0 (green), 0 (green), 1 (red)',
-    'fleet: holder, leaders, lock, exporter': 'nobody, leader without the lock (red), free (red), up (green)',
-    'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 0 (plain), 1 (red)',
+    given: deployment({ holders: stopped }),
+    ...faulty('Nobody holds the lock'),
+    database: none,
+    leader: [],
+    alerts: ['BackgroundLeaderPhantom'],
+    marks: ['red'],
   },
   'psql as holder': {
-    given: { terms: stopped, holders: { a: until(100), psql: from(100) } },
+    given: deployment({ terms: stopped, holders: { a: until(100), psql: from(100) } }),
     ...leaderless,
-    'Leaders now': 'lock held, but no leader (red)',
-    'Current term': 'psql, no (red)',
-    'fleet: holder, leaders, lock, exporter': 'psql, lock held, but no leader (red), blocked (red), up (green)',
+    problems: ['No replica leads', 'psql blocks the lock'],
+  },
+  'a foreign name': {
+    given: [...deployment(), ...renamed(only(/^leader_lock_held/, deployment()), '_held', '_foreign_holder')],
+    red: 'with rules',
+    alerts: ['BackgroundLeaderForeignHolder app'],
   },
   'database down': {
-    given: { terms: stopped, database: until(100) },
+    given: deployment({ terms: stopped, database: until(100) }),
     ...leaderless,
-    Standbys: '0 (orange)',
-    'Current term': `unknown, ${unknown}`,
-    'fleet: holder, leaders, lock, exporter': `unknown, no leader (red), ${unknown}, down (red)`,
+    database: 'no answer (grey)',
+    problems: ['No replica leads', 'The exporter cannot ask db'],
+    [counts]: '0 (orange), 0 (plain), 0 (plain)',
   },
   'deployment vanished': {
-    given: { scraped: until(100) },
-    ...leaderless,
-    Leader: 'no replica is scraped (red)',
-    'Leaders now': unknown,
-    Standbys: unknown,
-    ...unwatched,
-    'Current term': `unknown, ${unknown}`,
-    'fleet: all, with one leader': '1 (plain)',
-    'fleet: none, several, not scraped, no lock': '1 (red)',
-    'fleet: holder, leaders, lock, exporter': `unknown, ${unknown}, ${unknown}, ${unknown}`,
+    given: deployment({ scraped: until(100) }),
+    ...nothing,
+    ...faulty('All replicas have vanished', 'The exporter has vanished'),
+    alerts: [missing],
+    [counts]: `${unknown}, 0 (plain), 0 (plain)`,
   },
   'replicas vanished, while a holder leads': {
-    given: { replicasScraped: until(100) },
-    ...leaderless,
-    Leader: 'no replica is scraped (red)',
-    'Leaders now': unknown,
-    Standbys: unknown,
-    ...unwatched,
-    'Current term': 'a, yes (green)',
-    'fleet: none, several, not scraped, no lock': '0 (green), 1 (red)',
-    'fleet: holder, leaders, lock, exporter': `a, ${unknown}, held (green), up (green)`,
+    given: deployment({ replicasScraped: until(100) }),
+    ...exporterAlone,
+    ...faulty('All replicas have vanished'),
+    alerts: [missing],
+    [counts]: `${unknown}, 0 (plain), 0 (plain)`,
   },
-  "a healthy service without replicas' metrics": { given: { replicasScraped: never }, ...exporterAlone },
-  'a second database that never had a leader': {
-    given: { replicasScraped: never, beside: { terms: {} } },
+  'nothing scraped': { given: [], ...nothing, [counts]: `${unknown}, ${unknown}, ${unknown}` },
+
+  'replicas only': { given: only(/^plexsphere_/, deployment()), ...noExporter },
+  'replicas only, no leader': {
+    given: only(/^plexsphere_/, deployment({ terms: stopped })),
+    ...leaderless,
+    database: unknown,
+    problems: ['No replica leads'],
+    notWatched: [lock],
+  },
+  'exporter down': {
+    given: [...only(/^plexsphere_/, deployment()), ...unscraped({ scraped: until(100) })],
+    ...noExporter,
+  },
+  'exporter only': { given: unscraped(), ...exporterAlone },
+  'exporter only, no leader': {
+    given: unscraped({ terms: stopped }),
+    ...leaderless,
+    ...exporterAlone,
+    problems: ['Nobody holds the lock'],
+  },
+  'exporter only, exporter gone': {
+    given: unscraped({ scraped: until(100) }),
+    ...nothing,
+    ...faulty('The exporter has vanished'),
+    alerts: ['LeaderExporterDown'],
+  },
+  'exporter only, database down': {
+    given: unscraped({ database: until(100) }),
+    ...exporterAlone,
+    ...faulty('The exporter cannot ask db'),
+    database: 'no answer (grey)',
+    leader: [],
+    alerts: [missing],
+  },
+  'sql_exporter alone': {
+    given: ofSQLExporter(),
+    ...exporterAlone,
+    notWatched: [work, rules],
+    [counts]: `${unknown}, ${unknown}, ${unknown}`,
+  },
+  'sql_exporter alone, no leader': {
+    given: ofSQLExporter({ terms: stopped }),
+    ...leaderless,
+    ...exporterAlone,
+    problems: ['Nobody holds the lock'],
+    alerts: [],
+    notWatched: [work, rules],
+    [counts]: `${unknown}, ${unknown}, ${unknown}`,
+  },
+  'only the gauge': { given: withOnlyTheGauge(), ...gaugeAlone(2) },
+  'only the gauge, two leaders': {
+    given: withOnlyTheGauge({ terms: { a: always, b: from(100), c: never } }),
+    ...severalLead,
+    ...gaugeAlone(1),
+  },
+  'two exporters': { given: [...deployment(), ...secondExporter()] },
+  'two exporters, one blind': { given: [...deployment(), ...secondExporter({ database: until(100) })] },
+  'two exporters, no leader': {
+    given: [...deployment({ terms: stopped }), ...secondExporter({ terms: stopped })],
+    ...leaderless,
+  },
+
+  'an old primary': { given: deployment({ beside: { datname: 'app', terms: { d: until(-500) } } }) },
+  'a second database that never had a leader': { given: unscraped({ beside: { terms: {} } }), ...exporterAlone },
+  'psql has visited a second database': {
+    given: unscraped({ beside: { terms: { psql: [100, 120] } } }),
     ...exporterAlone,
   },
-  'one of two databases without a leader': {
-    given: { replicasScraped: never, beside: { terms: { d: until(100) } } },
-    ...oneOfTwo,
-  },
+  'one of two databases without a leader': { given: unscraped({ beside: { terms: { d: until(100) } } }), ...oneOfTwo },
   'psql as holder in one of two databases': {
-    given: { replicasScraped: never, beside: { terms: { d: until(100), psql: from(100) } } },
+    given: unscraped({ beside: { terms: { d: until(100), psql: from(100) } } }),
     ...oneOfTwo,
-    'Leaders now': 'lock held, but no leader (red)',
-    'Current term': 'psql, no (red); a, yes (green)',
-    'fleet: holder, leaders, lock, exporter': 'psql, lock held, but no leader (red), blocked (red), up (green)',
   },
-  'work overdue, before its alert': {
-    given: { due: -310 },
-    'Overdue work': 'invoices (red)',
-    'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 1 (red), 0 (plain)',
+  'two elections': {
+    given: [...deployment(), ...election('mail')],
+    replicas: `${one}, ${one}`,
+    database: `${one}, ${one}`,
+    leader: ['a', 'a (mail)'],
   },
-  'a failing loop, before its alert': { given: { failures: { invoices: 3 } }, ...failing('invoices') },
+  'two elections, one without a leader': {
+    given: [...deployment(), ...election('mail', { terms: stopped })],
+    ...leaderless,
+    replicas: `${one}, ${none}`,
+    database: `${one}, ${none}`,
+    leader: ['a'],
+    problems: ['No replica leads (mail)', 'Nobody holds the lock (mail)'],
+    [counts]: healthy[counts],
+  },
+  'four elections, one without a leader': {
+    given: [...['backup', 'index', 'mail'].flatMap((name) => election(name)), ...election('usage', { terms: stopped })],
+    ...leaderless,
+    replicas: `${one}, ${one}, ${one}, ${none}`,
+    database: `${one}, ${one}, ${one}, ${none}`,
+    leader: ['a (backup)', 'a (index)', 'a (mail)'],
+    problems: ['No replica leads (usage)', 'Nobody holds the lock (usage)'],
+    [counts]: healthy[counts],
+  },
+
+  'work overdue, before its alert': { given: deployment({ due: -310 }), ...faulty('invoices is overdue') },
+  'a failing loop, before its alert': {
+    given: deployment({ failures: { invoices: 3 } }),
+    ...faulty('invoices is failing'),
+  },
   'a failing job that both witnesses see': {
-    given: { failures: { backup: 3 }, jobs: { audit: 'ok', backup: 'failing' } },
-    ...failing('backup'),
-    'Scheduled jobs': 'backup, failing (red); audit, ok (green)',
+    given: deployment({ failures: { backup: 3 }, jobs: { audit: 'ok', backup: 'failing' } }),
+    ...faulty('backup is failing'),
+    jobs: 'backup, failing (red); audit, ok (green)',
   },
-  'six failing jobs': {
-    given: { jobs: Object.fromEntries(six.map((name) => [name, 'failing'])) },
-    'Failing work': sixInRed,
-    'fleet: failing work, in the table': `${sixInRed}, 6 (red)`,
-    'Scheduled jobs': six.map((name) => `${name}, failing (red)`).join('; '),
+  'a job that crashes its process': { ...withJobs({ backup: 'interrupted' }), ...faulty('backup is failing') },
+  'a job that the leader lacks': { ...withJobs({ backup: 'overdue' }), ...faulty('backup is overdue') },
+  'a paused job': withJobs({ backup: 'paused', audit: 'running' }),
+  'an exhausted worker': {
+    given: [...deployment(), series('plexsphere_worker_exhausted', { deployment: 'prod', worker: 'mailer' }, 1)],
+    ...faulty('mailer is failing'),
+    alerts: ['BackgroundWorkerExhausted mailer'],
   },
-  'a job that crashes its process': {
-    given: { jobs: { backup: 'interrupted' } },
-    ...failing('backup'),
-    'Scheduled jobs': 'backup, interrupted (red)',
+  'six failing jobs': { ...withJobs(all(six, 'failing')), ...faulty(...six.map((name) => `${name} is failing`)) },
+  'sixteen bad jobs': {
+    ...withJobs({ ...all(failing, 'failing'), ...all(late, 'overdue') }),
+    ...faulty(...failing.map((name) => `${name} is failing`), ...late.map((name) => `${name} is overdue`)),
   },
-  'a job that the leader lacks': {
-    given: { jobs: { backup: 'overdue' } },
-    'Overdue work': 'backup (red)',
-    'Scheduled jobs': 'backup, overdue (red)',
-    'fleet: gaps, overlaps, overdue, alerts': '0 (plain), 0 (plain), 1 (red), 0 (plain)',
-  },
-  'a paused job': {
-    given: { jobs: { audit: 'running', backup: 'paused' } },
-    'Scheduled jobs': 'backup, paused (orange); audit, running (blue)',
-  },
-  'no rules': {
-    given: { hasRules: false },
-    Gaps: unknown,
-    Overlaps: unknown,
-    'Firing alerts': unknown,
-    'fleet: gaps, overlaps, overdue, alerts': `${unknown}, ${unknown}, 0 (plain), ${unknown}`,
+  'long names': {
+    given: [
+      ...deployment({ labels: { deployment: 'payments-production' }, terms: { [pod]: always, b: never, c: never } }),
+      series('plexsphere_worker_exhausted', { deployment: 'payments-production', worker: 'reconcile-invoices' }, 1),
+    ],
+    ...faulty('reconcile-invoices is failing'),
+    leader: [pod],
+    alerts: ['BackgroundWorkerExhausted reconcile-invoices'],
   },
 };
+
+/** Twenty deployments without a leader, for the fleet's dashboard. */
+export const manyBroken = numbered('shop-', 20).flatMap((name) =>
+  only(/^(leader_lock_|plexsphere_background_leader\{)/, deployment({ labels: { deployment: name }, terms: stopped }))
+);

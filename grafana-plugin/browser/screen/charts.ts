@@ -1,8 +1,7 @@
-// Computes what timelines and graphs would show. Grafana publishes no package that draws them.
+// Computes what a state timeline would show. Grafana publishes no package that draws one.
 import * as grafana from '@grafana/data';
 
-import { colorName, inColor } from './colors';
-import { theme } from './fields';
+import { inColor } from './colors';
 
 // byField describes each field but the time axis, under the name that a person sees.
 const byField = <T>(data: grafana.DataFrame[], describe: (field: grafana.Field, frame: grafana.DataFrame) => T) =>
@@ -27,7 +26,3 @@ export const bars = (data: grafana.DataFrame[]) =>
       .map((value) => inColor(grafana.formattedValueToString(value), value.color))
       .filter((bar, i, all) => bar !== all[i - 1]);
   });
-
-/** lines returns the colour of each line of a graph. */
-export const lines = (data: grafana.DataFrame[]) =>
-  byField(data, (field) => colorName(grafana.getFieldSeriesColor(field, theme).color));

@@ -7,6 +7,7 @@ const names = new Map([
   ...theme.visualization.hues.flatMap(({ shades }) => shades.map(({ name }) => [hex(name), name] as const)),
   [hex('#8e8e8e'), 'grey'],
   [hex('text'), 'plain'],
+  ['#f7f8fa', 'plain'], // the letters of a tile without a colour
 ]);
 
 /** colorName returns Grafana's name for a colour, or else "grey" or "plain". Any other colour stays as it is. */

@@ -5,10 +5,10 @@ import * as React from 'react';
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 
-import { bars, lines } from './charts';
+import { bars } from './charts';
 import { prepare, theme, type Panel, type Prepared } from './fields';
 import { Screen } from './panels';
-import { illegible, readStat, readTable } from './read';
+import { illegible, paint, readGraph, readStat, readTable } from './read';
 
 const root = createRoot(document.body.appendChild(document.createElement('div')));
 let screens = 0;
@@ -38,10 +38,22 @@ function read({ type, data }: Prepared, drawn: Element) {
     case 'state-timeline':
       return bars(data);
     case 'timeseries':
-      return lines(data);
+      return readGraph(drawn);
     default:
       throw new Error(`cannot read a panel of the type ${type}`);
   }
+}
+
+// Tables measure themselves in the next frame. A graph first measures its legend, and then paints its canvas.
+async function settled(panels: Prepared[]) {
+  const graphs = panels.filter(
+    ({ type, data }) => type === 'timeseries' && data.some(({ length }) => length > 0)
+  ).length;
+  const nextFrame = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+  do {
+    await nextFrame();
+  } while ([...document.querySelectorAll('canvas')].filter((canvas) => paint(canvas).size > 0).length < graphs);
+  await nextFrame();
 }
 
 /** draw replaces the page's content. It returns what each panel shows, by title, and the texts that are illegible. */
@@ -49,7 +61,7 @@ async function draw(given: Panel[]) {
   await fonts;
   const panels = await Promise.all(given.map(prepare));
   render(panels);
-  await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))); // tables measure themselves
+  await settled(panels);
   const shown: Record<string, unknown> = {};
   const faults: string[] = [];
   for (const [i, drawn] of document.querySelectorAll('article').entries()) {
