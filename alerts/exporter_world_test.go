@@ -9,9 +9,9 @@ import (
 
 // watcher is what the exporter remembers of one database. TestLongModelSendsWhatTheExporterSends checks this model.
 type watcher struct {
-	hasSeen                                  bool // a poll has found the database on a primary
-	term                                     *span
-	terms, led, leaderless, lastGap, gapEnds int
+	hasSeen                                        bool // a poll has found the database on a primary
+	term                                           *span
+	terms, led, leaderless, gaps, lastGap, gapEnds int
 }
 
 // showsLock reports whether a poll finds the database on a primary.
@@ -34,6 +34,7 @@ func (w *world) poll(x *watcher, now int) {
 	if gap := x.leaderless - 1; gap > 0 && (gap >= x.lastGap || now-x.gapEnds > 5*minute) {
 		x.lastGap, x.gapEnds = gap, now
 	}
+	x.gaps += one(x.leaderless-1 > checkInterval)
 	x.terms += one(term != x.term)
 	x.term, x.leaderless, x.led = term, 0, x.led+1
 }
@@ -57,6 +58,7 @@ func (w *world) exportLock(x *watcher, now int, export exportFunc) {
 	metric(isUp, "database_in_recovery", ofTarget, one(w.standby.has(now)))
 	metric(x.hasSeen, "terms_total", ofLock, x.terms)
 	metric(x.hasSeen && isNew, "led_seconds_total", ofLock, x.led)
+	metric(x.hasSeen && isNew, "gaps_total", ofLock, x.gaps)
 	metric(x.hasSeen && isNew, "last_gap_seconds", ofLock, x.lastGap)
 	metric(x.hasSeen && isNew, "last_gap_end_timestamp_seconds", ofLock, x.gapEnds)
 	metric(isKnown, "held", ofLock, one(isHeld))

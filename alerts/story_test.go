@@ -22,6 +22,7 @@ type story struct {
 	name string
 	world
 	must   map[string]span // fires all the time in this span
+	once   []string        // fires at some time
 	may    []string
 	ended  map[string]int // does not fire at this time
 	over   int            // no alert fires at this time, unless it is 0
@@ -33,9 +34,10 @@ type story struct {
 type ruler struct {
 	alerts.Params
 	evaluation int
-	only       string // the alerts to load; empty means the unchanged file
-	release    string // whose rules to load instead
-	stateless  bool   // without recording rules, and as if the ruler did not see ALERTS
+	only       string        // the alerts to load; empty means the unchanged file
+	release    string        // whose rules to load instead
+	instead    []shippedRule // or these
+	stateless  bool          // without recording rules, and as if the ruler did not see ALERTS
 }
 
 // checks compare the alerts with the series story_must and story_may. They run after the other rules.
@@ -68,6 +70,9 @@ func (r ruler) tell(t *testing.T, end int, stories []story) {
 	}
 	if r.release != "" {
 		rules = readFile(t, "../dev/compat/testdata/releases/"+r.release+"/rules.yaml")
+	}
+	if r.instead != nil {
+		rules = ruleFile(t, r.instead)
 	}
 	if r.stateless {
 		rules, _, _ = strings.Cut(strings.ReplaceAll(rules, "ALERTS{", "absent_alerts{"), "  # Series for the dashboards")
@@ -113,7 +118,10 @@ func (r ruler) testCase(t *testing.T, end int, stories []story) string {
 		s.scrapeLock = cmp.Or(s.scrapeLock, s.scrape)
 		s.record(all, s.name, end, randomFor(s.name))
 		labels := func(alert string) string { return fmt.Sprintf("{deployment=%q,alertname=%q}", s.name, alert) }
-		for _, alert := range s.may {
+		for _, alert := range s.once {
+			expectNothing(end, "absent(count_over_time(story:firing"+labels(alert)+"[1d]))")
+		}
+		for _, alert := range slices.Concat(s.once, s.may) {
 			all.set("story_may"+labels(alert), 0, 1)
 		}
 		if s.over > 0 {
