@@ -58,7 +58,7 @@ func deployment() testCase {
 	for _, name := range []string{"held", "led", "terms_total", "holder_info", "holder_heartbeat_age_seconds"} {
 		add("x", "leader_lock_"+name, lock, 1, 0)
 	}
-	for _, name := range []string{"foreign_holder", "last_gap_seconds", "last_gap_end_timestamp_seconds"} {
+	for _, name := range []string{"foreign_holder", "gaps_total", "last_gap_seconds", "last_gap_end_timestamp_seconds"} {
 		add("x", "leader_lock_"+name, lock, 0, 0)
 	}
 	const schema = `target="main",datname="app",schemaname="public"`
