@@ -47,6 +47,7 @@ if (state === 'many broken') {
   const twenty = Array.from({ length: 20 }, (_, i) => [`job-${i}`, 'failing']);
   Object.assign(inputs, { deployment: deployment({ jobs: Object.fromEntries(twenty) }), fleet: manyBroken });
 } else if (state) {
+  assert.ok(states[state], `the states are: ${Object.keys(states).join('; ')}`);
   Object.assign(inputs, { deployment: states[state].given, fleet: states[state].given });
 }
 const browser = await openBrowser(epoch + end, theme);

@@ -21,13 +21,13 @@ export const readStat = (panel: Element) =>
     )
     .join(', ');
 
-/** readTable returns one object per row, with the cells by title or else by position. It names the colour of a cell that has its own. */
+/** readTable returns one object per row, with the cells by title. It names the colour of a cell that has its own. */
 export function readTable(panel: Element) {
   const titles = all(panel, '[role=columnheader]').map((title) => title.innerText);
   const read = (cell: HTMLElement) =>
     cell.style.color ? inColor(cell.innerText, colorOf(cell, cell)) : cell.innerText;
   return all(panel, '[role=row]:has([role=gridcell])').map((row) =>
-    Object.fromEntries(all(row, '[role=gridcell]').map((cell, i) => [titles[i] ?? i, read(cell)]))
+    Object.fromEntries(all(row, '[role=gridcell]').map((cell, i) => [titles[i] ?? '', read(cell)]))
   );
 }
 
