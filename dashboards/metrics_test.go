@@ -87,7 +87,7 @@ func exported(tb testing.TB) map[string][]string {
 	for name := range r.labels {
 		r.labels[name] = append(r.labels[name], "deployment", "instance", "pod")
 	}
-	r.labels["ALERTS"] = []string{"alertname", "alertstate", "deployment", "loop", "worker", "datname"}
+	r.labels["ALERTS"] = []string{"alertname", "alertstate", "severity", "deployment", "loop", "worker", "datname"}
 	for _, rule := range shippedRules(tb) {
 		if rule.Record != "" {
 			r.labels[rule.Record] = []string{"deployment", "election"}

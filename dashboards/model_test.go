@@ -164,7 +164,7 @@ func allQueries(tb testing.TB) []dashboardQuery {
 // grafana-plugin/screens draw states in which it has one.
 func (q dashboardQuery) mayBeEmpty() bool {
 	return regexp.MustCompile(`: (Problems|Firing alerts|Not watched): |: (Database says|Who led): [BC]$|` +
-		`: Leader: C$|: Leaders over time: [E-Z]$|: Alerts: A$|: Leaderless DBs$`).MatchString(q.where)
+		`: Leader: C$|: Leaders over time: [E-Z]$|: Alerts: A$|: (Leaderless DBs|Holders)$`).MatchString(q.where)
 }
 
 // interpolate replaces the variables with their values, as Grafana does.

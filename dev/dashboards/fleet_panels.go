@@ -24,15 +24,21 @@ func unhealthyPanel() *dashboard.PanelBuilder {
 			instantQuery("replicas say", countDeployments(replicasSay+" != 1")+"\nor 0 * count(plexsphere_background_leader{})"),
 			instantQuery("database says", countDeployments(databaseSays+" == 0")+"\nor 0 * count(leader_lock_held{})"),
 		},
-		description: "How many deployments have an election with no leader or several, according to each witness.",
+		description: "How many deployments have an election with no leader or several, according to each witness that " +
+			"answers. A single database without a leader shows only among the problems.",
 	}.stat().Options(options)
 }
 
+// fleetPanel names one holder at most, because Grafana would give each further one a row without the other columns.
 func fleetPanel() *dashboard.PanelBuilder {
+	const holders = `count by (deployment, election) (
+  max by (deployment, election, datname, application_name) (leader_lock_holder_info{})
+)`
 	return panel{
 		title: "Who leads", missing: "-",
 		description: "One row for each election. \"Leaderless DBs\" counts databases that have lost their leader while " +
-			"another has one. Gaps and overlaps are totals for the time range. Click a name for details.",
+			"another has one. Gaps and overlaps are totals for the time range. \"Leads for\" is the time of the newest " +
+			"leader. Click a name for details.",
 	}.table(
 		[]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}, {"holder", "Lock holder", 275}},
 		column{title: "Replicas say", query: replicasSay, states: leaders(), missing: "not scraped", width: 115},
@@ -50,7 +56,12 @@ func fleetPanel() *dashboard.PanelBuilder {
 		},
 		column{
 			title: "Holder", hidden: true,
-			query: "max by (deployment, election, holder) (" + named("leader_lock_holder_info{}") + ")",
+			query: "max by (deployment, election, holder) (" + named("leader_lock_holder_info{}") + ")\n" +
+				"and on (deployment, election) " + holders + " == 1",
+		},
+		column{
+			title: "Holders", hidden: true,
+			query: `label_replace(` + holders + ` > 1, "holder", "several holders", "", "")`,
 		},
 	).WithTransformation(sortBy("Deployment")).OverrideByName("Deployment", linkToDeployment())
 }

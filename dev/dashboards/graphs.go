@@ -77,8 +77,8 @@ func leadersGraph(prefix string, replicas, database query) *dashboard.PanelBuild
 	}
 	var looks []look
 	add := func(q query, l look) { p.queries, looks = append(p.queries, q), append(looks, l) }
-	add(replicas.in(blue), line(4))
-	add(database.in(plain), line(1))
+	add(replicas.in(blue), line(5))
+	add(database.in(plain), line(2))
 	add(rangeQuery("no leader", "vector(-1)").in(red), key)
 	add(rangeQuery("several leaders", "vector(-1)").in(purple), key)
 	add(fault("no replica leads", lastingNone).in(red), bar)

@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/grafana/grafana-foundation-sdk/go/common"
@@ -19,7 +20,7 @@ const (
 
 // names shows up to limit lines on this colour. If there are more, the closing line says where they are.
 func (p panel) names(color string, size float64, limit int, closing string) *dashboard.PanelBuilder {
-	p.missing = noneSeen
+	p.missing = cmp.Or(p.missing, noneSeen)
 	return p.numbered("stat", closing).Options(legendsAsValues(common.VizOrientationHorizontal, size)).
 		WithTransformation(dropLines("greaterOrEqual", limit, "notEqual", closing)).
 		WithTransformation(dropLines("lowerOrEqual", limit, "equal", closing)).

@@ -65,7 +65,7 @@ func databaseSaysPanel() *dashboard.PanelBuilder {
 
 func leaderNamePanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Leader", queries: leaderNames(instantQuery),
+		title: "Leader", missing: "nobody seen", queries: leaderNames(instantQuery),
 		description: "The holder of the lock, if it leads. Without an exporter, the replica that says so.",
 	}.names(quiet, 16, 4, `more in "Current term"`)
 }

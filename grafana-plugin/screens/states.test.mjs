@@ -13,7 +13,7 @@ const more = 'more under "All deployments"';
 
 // texts returns the lines of a list, all of which must have this colour. An empty list says so without a colour.
 function texts(lines, color) {
-  if (/^(none seen|no known blind spot) \(plain\)$/.test(lines)) {
+  if (/^(none seen|nobody seen|no known blind spot) \(plain\)$/.test(lines)) {
     return [];
   }
   assert.ok(lines.endsWith(` (${color})`), lines);
@@ -40,7 +40,7 @@ function describe([one, fleet]) {
   );
   assert.deepEqual(marks(fleet['Leaders over time']), marks(one['Leaders over time']));
   assert.equal(hasRed(fleet), hasRed(one));
-  assert.doesNotMatch(JSON.stringify([one, fleet]), /(unknown|not scraped|no answer|none seen|"-) \(green/i);
+  assert.doesNotMatch(JSON.stringify([one, fleet]), /(unknown|not scraped|no answer| seen|"-) \(green/i);
   return {
     replicas: one['Replicas say'],
     database: one['Database says'],
@@ -90,6 +90,18 @@ test("the fleet's table has both witnesses of each election", async () => {
     '0 (plain)',
     'default, a, not scraped (grey), 1 leader (green), 1 (red)',
   ]);
+});
+
+test("the fleet's table has one row for an election with holders in several databases", async () => {
+  const [fleet] = await show([screens[1]], deployment({ beside: { terms: { d: [0, 999] } } }), { hasRules: false });
+  assert.equal(cells(fleet['Who leads'], 'Lock holder', 'Database says'), 'several holders, 1 leader (green)');
+});
+
+test('pages come before tickets', async () => {
+  const alert = (name, severity) =>
+    series('ALERTS', { deployment: 'prod', alertname: `BackgroundLeader${name}`, alertstate: 'firing', severity }, 1);
+  const shown = await show(screens, [alert('Gap', 'warning'), alert('Missing', 'critical')], { hasRules: false });
+  assert.deepEqual(describe(shown).alerts, ['BackgroundLeaderMissing', 'BackgroundLeaderGap']);
 });
 
 test('twenty broken deployments all have their lines, and leave the legend and the notes as they are', async () => {
