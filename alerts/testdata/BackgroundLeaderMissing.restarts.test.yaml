@@ -3,7 +3,7 @@ rule_files: [../../deploy/prometheus/background-leader.rules.yaml]
 evaluation_interval: 1m
 tests:
   - name: the page outlasts the restart
-    interval: 1m
+    interval: 59s # so that no sample lies on the edge of a range
     input_series:
       - {series: 'leader_lock_terms_total{deployment="restarted", election="mail", instance="x", target="main", datname="app", lock="background-leader"}', values: '1x1 stale'}
       - {series: 'leader_lock_led_seconds_total{deployment="restarted", election="mail", instance="x", target="main", datname="app", lock="background-leader"}', values: '1x1 stale'}
@@ -56,7 +56,7 @@ tests:
         exp_samples:
           - {labels: '{deployment="restarted", election="mail"}', value: 17}
           - {labels: '{deployment="rebooted"}', value: 17}
-          - {labels: '{deployment="gone"}', value: 9}
+          - {labels: '{deployment="gone"}', value: 8}
           - {labels: '{deployment="moved"}', value: 15}
   - name: no replica is scraped
     interval: 1m
