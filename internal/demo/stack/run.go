@@ -111,7 +111,8 @@ func (s *stack) until(ctx context.Context, done func(seen Observation) (bool, er
 		if len(s.stopped) > 0 {
 			seen.unready = nil // as expected
 		}
-		if err := errors.Join(s.report(seen), s.heal(ctx, seen)); err != nil {
+		// One observation can show a kill and the successor. heal goes first, while the checker still knows who led.
+		if err := errors.Join(s.heal(ctx, seen), s.report(seen)); err != nil {
 			return err
 		}
 		if ok, err := done(seen); ok || err != nil {
