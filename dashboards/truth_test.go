@@ -3,6 +3,7 @@
 package dashboards_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"net/http"
@@ -123,6 +124,7 @@ func (d *demo) requireAnswers(t *testing.T, from, to time.Time) {
 		if q.where == "deployment.json: Scheduled jobs: Last success" {
 			continue // the demo's job may not have been due yet
 		}
+		values["$__interval"] = cmp.Or(q.minStep, q.minInterval, "1s")
 		if q.instant {
 			if len(d.prometheus.at(t, interpolate(q.expr, values), to)) == 0 {
 				t.Errorf("%s: no answer", q.where)
