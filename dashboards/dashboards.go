@@ -3,8 +3,9 @@
 // The code in dev/dashboards generates them. They accept classic and native histograms.
 //
 // Graphs of rates have at most one point per minute, and each point is an average over at least four minutes. The
-// timeline "Who leads" has no row for a replica that never led and no longer runs. Work that frequent restarts keep
-// from starting or finishing is a problem only when the exporter says so. Otherwise, only its alert shows.
+// timeline "Who leads" has no row for a replica that never led and no longer runs. Frequent restarts can keep work
+// from starting or finishing. "Problems" lists such work only if the exporter reports it. Otherwise, it appears only
+// under "Firing alerts".
 //
 // # Errors of the totals
 //

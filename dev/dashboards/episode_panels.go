@@ -30,7 +30,7 @@ func objectivePanel() *dashboard.PanelBuilder {
 		queries: []query{instantQuery("{{deployment}} {{election}}",
 			maxByElection("avg_over_time(background_leader:exactly_one:bool{}[30d])"))},
 		description: "Share of the time in which exactly one replica claimed to lead, as far as Prometheus keeps it. It " +
-			"needs the recording rules, and forgives faults of up to two minutes.",
+			"needs the recording rules, and ignores faults of up to two minutes.",
 	}.stat().Decimals(2)
 }
 
