@@ -61,8 +61,11 @@ func TestLongDueTimesCommitOnceUnderFaults(t *testing.T) {
 	programs := [3]string{buildEarlierReplica(t), os.Args[0], os.Args[0]}
 	start := func(i int) {
 		cmd := exec.CommandContext(t.Context(), programs[i], "-test.run=^"+t.Name()+"$")
-		cmd.Env = append(os.Environ(), fmt.Sprintf(
-			"%s=postgres://postgres@%s/%s?sslmode=disable&application_name=%d", replicaDSN, networks[i].Addr(), db.Name, i))
+		dsn := fmt.Sprintf("postgres://postgres@%s/%s?sslmode=disable&application_name=%d", networks[i].Addr(), db.Name, i)
+		if programs[i] != os.Args[0] { // the earlier release does not limit how long its records lock a row
+			dsn += "&idle_in_transaction_session_timeout=2s"
+		}
+		cmd.Env = append(os.Environ(), replicaDSN+"="+dsn)
 		if _, err := cmd.StdinPipe(); err != nil || cmd.Start() != nil {
 			t.Fatal("the replica does not start")
 		}

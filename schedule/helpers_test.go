@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -182,6 +183,17 @@ func addDue(t *testing.T, db *pgtest.DB, spec string, names ...string) {
 	t.Helper()
 	execute(t, db, schedule.TableSQL+`; INSERT INTO plexsphere_schedule
 		SELECT '1886156915/1', unnest('{`+strings.Join(names, ",")+`}'::text[]), '`+spec+`', 'UTC', now()`)
+}
+
+// proxyTo starts a proxy for the server, and returns it with the option that lets a pool use it.
+func proxyTo(t *testing.T, db *pgtest.DB) (*faultproxy.Proxy, func(*pgxpool.Config)) {
+	t.Helper()
+	proxy, err := faultproxy.Start(fmt.Sprint("127.0.0.1:", db.Server.Port()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(proxy.Close)
+	return proxy, func(c *pgxpool.Config) { c.ConnConfig.Host, c.ConnConfig.Port = proxy.Host(), proxy.Port() }
 }
 
 func maxConns(n int32) func(*pgxpool.Config) { return func(c *pgxpool.Config) { c.MaxConns = n } }
