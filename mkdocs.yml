@@ -38,6 +38,7 @@ nav:
       - high-availability.md
       - troubleshooting.md
       - upgrade.md
+      - upgrade-older.md
       - support.md
   - Write jobs:
       - background.md

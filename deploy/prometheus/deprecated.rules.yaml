@@ -1,4 +1,4 @@
-# Deprecated and frozen: the recorded series of release 5bc919b, for queries of your own that read them. No alert and no
+# Deprecated and frozen: the recorded series of release 3, for queries of your own that read them. No alert and no
 # dashboard needs them. Load this file beside background-leader.rules.yaml, which has background_leader:exactly_one:bool.
 # These rules are right only for a check interval of 5s and scrapes every 15s.
 groups:

@@ -16,5 +16,7 @@
 //	schedule.sql           the tables of scheduled jobs; add it by hand, with pg_dump, when their format changes
 //	jobs.jsonl             what the command jobs printed for these tables; add it by hand too
 //
+// docs/support.md gives each release its number. Its table names the folder in the column "commit".
+//
 // testdata/next has the commands and routes that are not released yet.
 package compat

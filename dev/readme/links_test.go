@@ -48,6 +48,7 @@ var (
 	inlineLink    = regexp.MustCompile(`\]\(([^()\s]+)\)`)
 	linkReference = regexp.MustCompile(`^\[[^\]]+\]: (\S+)$`)
 	codeSpan      = regexp.MustCompile("`[^`]*`")
+	htmlAnchor    = regexp.MustCompile(`<a id="([^"]+)"></a>`)
 )
 
 // links returns where the links of a document lead.
@@ -63,10 +64,14 @@ func links(text string) (targets []string) {
 	return targets
 }
 
-// anchors returns the fragments by which a link can reach the headings of a document, as GitHub makes them.
+// anchors returns the fragments by which a link can reach the headings of a document, as GitHub makes them, and those
+// that the document sets in HTML.
 func anchors(text string) map[string]bool {
 	found := make(map[string]bool)
 	for _, line := range prose(text) {
+		for _, match := range htmlAnchor.FindAllStringSubmatch(line, -1) {
+			found[match[1]] = true
+		}
 		title := strings.TrimLeft(line, "#")
 		if title == line || !strings.HasPrefix(title, " ") {
 			continue
