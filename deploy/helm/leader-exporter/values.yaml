@@ -82,6 +82,9 @@ extraContainers: []
 extraVolumes: []
 
 # For the exporter's container. "config" can use a variable as ${NAME}. With Flux, see docs/kubernetes.md#flux.
+# A dsn may not contain a password, not even as ${NAME}. Set PGPASSWORD, which applies to each target without one:
+#   extraEnvs: [{name: PGPASSWORD, valueFrom: {secretKeyRef: {name: database, key: password}}}]
+# Or put the whole connection string into a variable, and write dsn: "${NAME}".
 extraEnvs: []
 envFrom: []
 extraVolumeMounts: []

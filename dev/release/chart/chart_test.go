@@ -226,6 +226,9 @@ func TestBadValuesAreRefused(t *testing.T) {
 		`--set-json=config.targets=[{"name":"a","labels":{"version":1.10}}]`:          "version': got number, want string",
 		`--set-json=config.targets=[{"name":"a","dsn":"postgres://u:secret@db/app"}]`: "dsn of a contains a password",
 		`--set-json=config.targets=[{"name":"a","dsn":"host=db password=secret"}]`:    "dsn of a contains a password",
+
+		`--set-json=config.targets=[{"name":"a","dsn":"postgres://u:${PASSWORD}@db/app"}]`: "set PGPASSWORD in extraEnvs",
+		`--set-json=config.targets=[{"name":"a","dsn":"host=db password=${PASSWORD}"}]`:    "set PGPASSWORD in extraEnvs",
 	} {
 		_, problems, err := helm(t, "template", chart, "--set=prometheusRule.enabled=true", flag)
 		if err == nil || !strings.Contains(problems, want) || strings.Contains(problems, "secret@") ||

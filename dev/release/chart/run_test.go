@@ -19,6 +19,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/internal/testing/selfsigned"
@@ -74,6 +75,31 @@ func TestExporterStartsAsTheChartSays(t *testing.T) {
 	})
 }
 
+// The chart refuses a password in a dsn. Both ways that it offers for a variable log in.
+func TestPasswordCanComeFromAVariable(t *testing.T) {
+	t.Parallel()
+	program := buildExporter(t)
+	server := pgtest.Cluster(t, pgserver.Options{HBA: []string{
+		"local all all trust", "host all postgres all trust", "host all watcher all scram-sha-256",
+	}})
+	if err := server.Exec(t.Context(), "postgres", "CREATE ROLE watcher LOGIN PASSWORD 'sesame'"); err != nil {
+		t.Fatal(err)
+	}
+	as := func(user string) string { return strings.Replace(server.DSN("postgres"), "postgres@", user+"@", 1) }
+	secrets := map[string]map[string]string{"database": {"PGPASSWORD": "sesame", "DATABASE_URL": as("watcher:sesame")}}
+	for variable, dsn := range map[string]string{"PGPASSWORD": as("watcher"), "DATABASE_URL": "${DATABASE_URL}"} {
+		t.Run(variable, func(t *testing.T) {
+			values := write(t, fmt.Sprintf(`
+secrets: []
+extraEnvs: [{name: %[1]s, valueFrom: {secretKeyRef: {name: database, key: %[1]s}}}]
+config: {targets: [{name: default, dsn: %[2]q}]}`, variable, dsn))
+			c := newContainer(t, decode(t, render(t, "--values="+values)), secrets)
+			c.start(t, program)
+			c.await(t, http.DefaultClient, "http://"+c.address+"/metrics", `leader_lock_up{.*} 1\n`)
+		})
+	}
+}
+
 func buildExporter(t *testing.T) string {
 	t.Helper()
 	return filepath.Join(rig.Commands(t), "leader-exporter")
@@ -93,7 +119,11 @@ func newContainer(t *testing.T, objects []runtime.Object, secrets map[string]map
 	pod, probes := deployment.Spec.Template.Spec, freeAddress(t)
 	c := &container{spec: pod.Containers[0], address: freeAddress(t), probes: "http://" + probes}
 	for i, variable := range c.spec.Env {
-		if from := variable.ValueFrom; from != nil && from.FieldRef.FieldPath == "metadata.namespace" {
+		switch from := variable.ValueFrom; {
+		case from == nil:
+		case from.SecretKeyRef != nil:
+			c.spec.Env[i].Value = secrets[from.SecretKeyRef.Name][from.SecretKeyRef.Key]
+		case from.FieldRef.FieldPath == "metadata.namespace":
 			c.spec.Env[i].Value = cmp.Or(deployment.Namespace, "default")
 		}
 	}

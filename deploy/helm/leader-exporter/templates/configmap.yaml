@@ -1,6 +1,7 @@
 {{- range .Values.config.targets }}
 {{- if regexMatch "://[^/?@]*:[^@]*@|password\\s*=" (toString .dsn) }}
-{{- fail (printf "config.targets: the dsn of %s contains a password; use dsn_file or password_file" .name) }}
+{{- $hint := "For a password from an environment variable, leave it out of the dsn and set PGPASSWORD in extraEnvs" }}
+{{- fail (printf "config.targets: the dsn of %s contains a password; use dsn_file or password_file. %s" .name $hint) }}
 {{- end }}
 {{- end }}
 {{- /* Values without $(POD_NAMESPACE) may rely on Flux to fill in the rendered file. */}}
