@@ -27,7 +27,8 @@ const (
 // A request that fails counts as granted, even after the hold. The work then runs on a connection that the pool has, or
 // meets the error itself and reports it.
 //
-// No request is cancelled, because pgx closes a connection whose ping or hook is interrupted.
+// The end of the hold cancels no request, because pgx closes a connection whose hook fails. A request ends only after
+// answerWithin. If the pool is full then, it is made again, and so moves to the end of the pool's queue.
 func borrow(ctx context.Context, pool *pgxpool.Pool, need func() int) (conns []*Conn, rest time.Duration) {
 	begin, asked := time.Now(), need()
 	if asked == 0 {

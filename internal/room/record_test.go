@@ -69,6 +69,24 @@ func TestBlockedRecordsLeaveAConnectionFree(t *testing.T) {
 	})
 }
 
+// S9: The only work does not take the connection that blocked records have left to the service. Beside a single record,
+// it does, or a pool of two would run no work.
+func TestWorkLeavesTheConnectionThatRecordsHaveLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 4)
+		r.hold()
+		r.enter(record, "a", "b")
+		r.want("a", "b")
+		r.enter(room.Work, "work")
+		if r.wantWithin(time.Minute); r.request(0) > time.Second {
+			t.Error("a request gets no connection")
+		}
+		r.leaves["a"]()
+		r.hold()
+		r.wantWithin(2*time.Second, "work")
+	})
+}
+
 // S9: Records that take turns on an idle pool do not keep asking it.
 func TestRecordsDoNotSpin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -6,7 +6,7 @@
 //
 //  1. Work waits for a [Place]. It gets one when the pool lends it two connections at the same moment. It keeps one and
 //     returns the other, which has just proved that it is not held for good. See [borrow].
-//  2. The only work in a room needs no such proof.
+//  2. The only work in a room needs no such proof, and neither does work in a pool that has enough connections unused.
 //  3. Boot passes go first, and all other work in the order of arrival.
 //  4. The library's own short statements pass all work, which can take hours. See [AcquireForRecord].
 package room

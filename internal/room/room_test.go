@@ -3,6 +3,7 @@ package room_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -142,7 +143,7 @@ func TestTriesWasteNoConnection(t *testing.T) {
 		r.request(0) // one is idle now
 		r.client.Delay(200 * time.Millisecond)
 		r.enter(room.Work, "second")
-		if r.wantWithin(5*time.Second, "second"); r.logins.Load() != 3 {
+		if r.wantWithin(5*time.Second, "second"); r.logins.Load() != 2 {
 			t.Errorf("%d logins for two pieces of work", r.logins.Load())
 		}
 		r.client.Delay(0)
@@ -189,7 +190,7 @@ func TestSlowRefusalOfALoginStarvesNoWork(t *testing.T) {
 		r.want("long")
 		r.request(0)
 		r.enter(room.Work, "short")
-		if r.want("short"); r.logins.Load() != 3 {
+		if r.want("short"); r.logins.Load() != 2 {
 			t.Errorf("%d logins", r.logins.Load())
 		}
 	})
@@ -224,5 +225,20 @@ func TestBootPassesLeaveAConnectionFree(t *testing.T) {
 		r.want("c")
 		r.leaves["b"]()
 		r.want("work")
+	})
+}
+
+// S9: In a pool with room, boot passes open only the connections that they use.
+func TestBootPassesOpenNoSpareConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 16)
+		for _, name := range strings.Split("abcdefg", "") {
+			r.enter(room.Boot, name)
+			r.want(name)
+			r.hold()
+		}
+		if r.logins.Load() != 7 {
+			t.Errorf("%d logins for seven boot passes", r.logins.Load())
+		}
 	})
 }
