@@ -3,6 +3,7 @@ package config
 import (
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 )
@@ -44,7 +45,8 @@ func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node,
 	visit(n)
 }
 
-var plainKey = regexp.MustCompile(`^[\pL\d_./< -]{1,100}$`)
+// plainKey has no limit for the length, because that would compile its large class of letters once for each position.
+var plainKey = regexp.MustCompile(`^[\pL\d_./< -]+$`)
 
 // shownKey returns a key for errors. A comma or a missing space can turn a part of a connection string into a key.
 func shownKey(mapping, key, value *yaml.Node) string {
@@ -53,7 +55,7 @@ func shownKey(mapping, key, value *yaml.Node) string {
 		return "(key with a no-break space)"
 	case mapping.Style&yaml.FlowStyle != 0 && isNull(value):
 		return "(key without a value; quote values with commas)"
-	case !plainKey.MatchString(key.Value):
+	case !plainKey.MatchString(key.Value) || utf8.RuneCountInString(key.Value) > 100:
 		return "(key with special characters)"
 	default:
 		return key.Value

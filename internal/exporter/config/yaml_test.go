@@ -92,6 +92,8 @@ func TestBadFileIsRefusedWithItsCause(t *testing.T) {
 		{"targets: [{name: a, dsn: ${DSN}}]", "needs quotes"},
 		{"targets: [{name: a, dsn: password=a,S3CRET}]", "quote values with commas"},
 		{"targets:\n- postgres://u:S3CRET@h/app: a", "special characters"},
+		{strings.Repeat("ü", 100) + ": a", "üüü"},
+		{strings.Repeat("ü", 95) + "S3CRET: a", "special characters"},
 		{`targets: [{dsn_file: "C:\Users\S3CRET"}]`, "single quotes"},
 		{"targets: [{locks: [{databases: [*]}]}]", "starts with *"},
 		{"targets: [{name: a, dsn: host=h, labels: {election: a}, locks: [{election: b}]}]", "named election"},
