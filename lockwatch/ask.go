@@ -145,7 +145,7 @@ func (c *connection) ask(ctx context.Context) error {
 	if err := scan(result.Rows[0], columns); err != nil {
 		return fmt.Errorf("%w: %w", errInvalidResponse, err)
 	}
-	if backendPID != c.PID() {
+	if !c.answeredBy(backendPID) {
 		return errPooled
 	}
 	for i, answer := range answers {

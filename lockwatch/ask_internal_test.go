@@ -357,6 +357,7 @@ func TestWatcherDoesNotAskThroughAPooler(t *testing.T) {
 	}
 	w.wantPoll("in another session", true, true)
 	w.wantPoll("next poll", true, true)
+	w.wantPrepared("")
 }
 
 // The next poll may read pg_locks, which can take longer than three intervals.

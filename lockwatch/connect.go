@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -28,19 +27,19 @@ const (
 	maxReceived = 8 << 20   // total size received on one connection; the poll then continues on a new one
 )
 
-// errReceivedTooMuch ends a connection that has received more than maxReceived.
-var errReceivedTooMuch = fmt.Errorf("the server sent more than %d MiB on one connection", maxReceived>>20)
-
 // connection is a connection to the target, with everything that ends with it. On the next one, the role may have other
 // rights, and the server may be another.
 type connection struct {
 	*pgconn.PgConn
 	openedAt  time.Time
 	refused   []optional       // functions that the server refuses
+	settings  string           // come before statement
 	statement string           // reads pg_locks, without refused
 	questions []question       // empty if the next poll has to read pg_locks
 	asking    safesql.Prepared // sends the questions
 	cannotAsk bool             // the server refuses questions
+
+	preparation preparation // of statement
 }
 
 // connect opens a connection. It runs no statement, because each poll brings its own settings.
@@ -64,7 +63,10 @@ func (w *Watcher) connect(ctx context.Context) (*connection, error) {
 		safesql.Close(conn)
 		return nil, fmt.Errorf("the server is PostgreSQL %s: version %d or newer is required", version, minVersion)
 	}
-	return &connection{PgConn: conn, openedAt: time.Now(), statement: w.cfg.statement()}, nil
+	const inMemory = "SET LOCAL work_mem = '64MB'; " // else a large lock table goes through a temporary file
+	return &connection{
+		PgConn: conn, openedAt: time.Now(), settings: w.cfg.settings() + inMemory, statement: w.cfg.statement(),
+	}, nil
 }
 
 // connConfig returns a copy of the caller's configuration with the watcher's application_name, limits and TLS warning.
@@ -77,14 +79,7 @@ func (w *Watcher) connConfig() (*pgconn.Config, error) {
 	if config.RuntimeParams["application_name"] == "" {
 		config.RuntimeParams["application_name"] = applicationName
 	}
-	config.MaxProtocolMessageBodyLen = maxMessage
-	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := base.DialFunc(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return &limitedConn{Conn: conn}, nil
-	}
+	pgconnect.LimitInput(config, maxMessage, maxReceived)
 	config.AfterNetConnect = func(ctx context.Context, config *pgconn.Config, conn net.Conn) (net.Conn, error) {
 		if config.Password != "" && isRemoteWithoutTLS(conn) {
 			w.transitions.warnPasswordWithoutTLS(conn.RemoteAddr())
@@ -97,38 +92,14 @@ func (w *Watcher) connConfig() (*pgconn.Config, error) {
 	return config, nil
 }
 
-// limitedConn fails after it has received more than maxReceived.
-type limitedConn struct {
-	net.Conn
-	received atomic.Int64          // pgx may read in the background
-	failure  atomic.Pointer[error] // the first error
-}
-
-func (c *limitedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if c.received.Add(int64(n)) > maxReceived {
-		n, err = 0, errReceivedTooMuch
-	}
-	if err != nil {
-		failure := err
-		c.failure.CompareAndSwap(nil, &failure)
-	}
-	return n, err
-}
-
 // explainClosed adds the reason to pgconn.ErrConnClosed, which is all that pgx returns if a response starts with an
 // invalid message.
 func explainClosed(err error, conn net.Conn) error {
 	if !errors.Is(err, pgconn.ErrConnClosed) {
 		return err
 	}
-	if encrypted, ok := conn.(*tls.Conn); ok {
-		conn = encrypted.NetConn()
-	}
-	if limited, ok := conn.(*limitedConn); ok {
-		if failure := limited.failure.Load(); failure != nil {
-			return fmt.Errorf("%w: %w", err, *failure)
-		}
+	if failure := pgconnect.ReadFailure(conn); failure != nil {
+		return fmt.Errorf("%w: %w", err, failure)
 	}
 	return fmt.Errorf("%w: the server violated the protocol, or sent a message of more than %d KiB", err, maxMessage>>10)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Behind a pooler in transaction mode, the watcher finds the holder. An application that shares the only session with
-// it sees the same settings before, during and after.
+// it sees the same settings before, during and after, and no prepared statement.
 func TestPollChangesNoSettingsBehindAPooler(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	bouncer, err := pgbouncer.Start(t.Context(), pgbouncer.Options{Server: server, Mode: "transaction", PoolSize: 1})
@@ -31,7 +31,8 @@ func TestPollChangesNoSettingsBehindAPooler(t *testing.T) {
 	write := func(t *testing.T) (settings string) {
 		t.Helper()
 		results, err := application.Exec(t.Context(), `INSERT INTO work VALUES (1);
-			SELECT string_agg(name || '=' || setting, ' ' ORDER BY name)
+			SELECT string_agg(name || '=' || setting, ' ' ORDER BY name) ||
+				' prepared=' || (SELECT count(*) FROM pg_prepared_statements)
 			FROM pg_settings WHERE name <> 'application_name'`).ReadAll()
 		if err != nil {
 			t.Fatalf("a write of the application: %v", err)

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
-
-	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
 // withPollTimeout returns a context for one poll.
@@ -40,15 +38,15 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 			return pollResult{}, err
 		}
 	}
-	result, err := safesql.Query(ctx, w.conn.PgConn, w.conn.statement)
+	result, err := w.conn.read(ctx)
 	if err != nil && w.findRefused(ctx, err) {
-		result, err = safesql.Query(ctx, w.conn.PgConn, w.conn.statement)
+		result, err = w.conn.read(ctx)
 	}
 	if err != nil {
 		return pollResult{}, explainClosed(err, w.conn.Conn())
 	}
 	got, err = parseResult(result.Rows)
-	if err == nil && got.backendPID != w.conn.PID() {
+	if err == nil && !w.conn.answeredBy(got.backendPID) {
 		w.transitions.warnPooler()
 	}
 	return got, err

@@ -249,10 +249,10 @@ func TestMaliciousServerCannotFillTheMemory(t *testing.T) {
 		want        string
 	}{
 		"a long message at the login":     {then: []byte("N\x7f\xff\xff\xff"), want: "invalid body length"},
-		"endless notices at the login":    {then: notice, want: errReceivedTooMuch.Error()},
-		"endless parameters at the login": {then: parameters, want: errReceivedTooMuch.Error()},
+		"endless notices at the login":    {then: notice, want: "sent more than 8 MiB"},
+		"endless parameters at the login": {then: parameters, want: "sent more than 8 MiB"},
 		"a long message":                  {first: login, then: []byte("D\x7f\xff\xff\xff"), want: "more than 256 KiB"},
-		"endless rows":                    {first: result, then: row, want: errReceivedTooMuch.Error()},
+		"endless rows":                    {first: result, then: row, want: "sent more than 8 MiB"},
 	} {
 		_, err := pollServer(t, func() io.Reader {
 			return io.MultiReader(bytes.NewReader(tc.first), &endless{bytes: tc.then})

@@ -54,7 +54,7 @@ func (c Config) settings() string {
 	return fmt.Sprintf(settingsSQL, max(1, c.PollTimeout.Milliseconds())) // 0 disables the timeout
 }
 
-// statement returns the SQL of a poll.
+// statement returns the SQL that reads pg_locks, without its settings.
 func (c Config) statement() string {
 	var classids, objids, terms []string
 	databases := "d.datname IN (current_database()"
@@ -71,8 +71,7 @@ func (c Config) statement() string {
 	if slices.ContainsFunc(c.Locks, func(lock Lock) bool { return slices.Contains(lock.Databases, AllDatabases) }) {
 		databases = "true"
 	}
-	const inMemory = "SET LOCAL work_mem = '64MB'; " // else a large lock table goes through a temporary file
-	return c.settings() + inMemory + selectColumns(new(row).columns()) + fmt.Sprintf(pollSQL, strings.Join(classids, ","),
+	return selectColumns(new(row).columns()) + fmt.Sprintf(pollSQL, strings.Join(classids, ","),
 		strings.Join(objids, ","), strings.Join(terms, ","), databases)
 }
 

@@ -3,6 +3,7 @@ package lockwatch
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -69,13 +70,14 @@ func TestPollReplacesAConnectionThatReceivedTooMuch(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := w.conn
-	socket, ok := first.Conn().(*limitedConn)
-	if !ok {
-		t.Fatalf("the connection is a %T", first.Conn())
+	almostAll := fmt.Sprintf("SELECT repeat('x', %d) FROM generate_series(1, 64)", maxReceived/64-200)
+	if _, err := safesql.Query(t.Context(), first.PgConn, almostAll); err != nil {
+		t.Fatal(err)
 	}
-	socket.received.Store(maxReceived)
-	if err := w.poll(t.Context()); err != nil || w.conn == first {
-		t.Errorf("poll: %v, on the same connection: %v", err, w.conn == first)
+	for i := 0; w.conn == first; i++ {
+		if err := w.poll(t.Context()); err != nil || i == 100 {
+			t.Fatalf("poll %d: %v", i, err)
+		}
 	}
 }
 

@@ -14,7 +14,8 @@ import (
 
 var (
 	setsPath = regexp.MustCompile(
-		`^SET LOCAL search_path = pg_catalog, pg_temp;\s*((SET LOCAL [^;]+|SET TRANSACTION READ ONLY);\s*)+SELECT [^;]+$`)
+		`^SET LOCAL search_path = pg_catalog, pg_temp;\s*((SET LOCAL [^;]+|SET TRANSACTION READ ONLY);\s*)+` +
+			`(SELECT [^;]+|(PREPARE \w+ AS SELECT [^;]+; )?EXECUTE \w+)$`)
 	// Function names without a schema, operators, casts and further statements depend on search_path.
 	needsPath = regexp.MustCompile(`\w\(|[-+*/<>=~|&:;]`)
 	safeWords = regexp.MustCompile(`'[^']*'|COALESCE\(|pg_catalog\.\w+\(`)
@@ -58,7 +59,9 @@ func TestEveryStatementIsSafe(t *testing.T) {
 			t.Errorf("not safe: %s", statement)
 		}
 	}
-	statements = slices.DeleteFunc(statements, func(sql string) bool { return !strings.Contains(sql, "FROM pg_locks") })
+	statements = slices.DeleteFunc(statements, func(sql string) bool {
+		return !strings.Contains(sql, "FROM pg_locks") || strings.Contains(sql, "PREPARE ")
+	})
 	slices.Sort(statements)
 	polls := slices.Compact(statements)
 	if len(polls) != 2 {

@@ -1,7 +1,4 @@
-// Package pgconnect shares the time for a connection attempt among the servers of a connection string.
-//
-// A connection string can list several hosts, and a host name can have several addresses. pgx tries one after another.
-// Without a limit for each, a server that accepts connections but never responds uses up the time of all.
+// Package pgconnect limits the time and the memory that a server can cost whoever connects to it.
 package pgconnect
 
 import (
@@ -14,6 +11,9 @@ import (
 
 // ShareTimeout sets config.ConnectTimeout so that each address gets an equal share of the time until the deadline of
 // ctx. It keeps a ConnectTimeout that is shorter. Without a deadline, it changes nothing.
+//
+// A connection string can list several hosts, and a host name can have several addresses. pgx tries one after another.
+// Without a limit for each, a server that accepts connections but never responds uses up the time of all.
 //
 // ShareTimeout looks up the host names. Call it directly before you connect with config, because config.LookupFunc then
 // returns the addresses that were found.

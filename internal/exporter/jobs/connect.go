@@ -3,9 +3,6 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"net"
-	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -25,29 +22,9 @@ const (
 // connect opens a connection to a database of the server.
 func connect(ctx context.Context, base *pgx.ConnConfig, database string) (*pgconn.PgConn, error) {
 	config := base.Config.Copy()
-	config.Database, config.MaxProtocolMessageBodyLen = database, maxMessage
+	config.Database = database
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], applicationName)
-	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := base.DialFunc(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return &limitedConn{Conn: conn}, nil
-	}
+	pgconnect.LimitInput(config, maxMessage, maxReceived)
 	pgconnect.ShareTimeout(ctx, config)
 	return pgconn.ConnectConfig(ctx, config)
-}
-
-// limitedConn fails after it has received more than maxReceived.
-type limitedConn struct {
-	net.Conn
-	received atomic.Int64 // pgx may read in the background
-}
-
-func (c *limitedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if c.received.Add(int64(n)) > maxReceived {
-		return 0, fmt.Errorf("the server sent more than %d MiB", maxReceived>>20)
-	}
-	return n, err
 }
