@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -166,15 +168,23 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 		t.Errorf("want the same holder, of a watched lock:\n%s%s", table, checked)
 	}
 	requireLines(t, regexp.MustCompile(`(?m)^For .*`).FindAllString(table, -1),
-		"For 42 in database "+other.Name+" (for the variables, also name that database in the connection string):",
+		"For 42 in database postgres, "+other.Name+" (the variables watch only the database of the connection string):",
 		"For 8 in database postgres:", "For 9 in database postgres:")
+	inBoth := `{key: "42", check_interval: none, databases: ["postgres", "` + other.Name + `"]}`
+	if !strings.Contains(table, inBoth) {
+		t.Errorf("want a line that keeps the watched database:\n%s", table)
+	}
 	if !regexp.MustCompile(`(?s)With none, a leader that hangs.*CHECK_INTERVAL=none`).MatchString(table) {
 		t.Errorf("want a warning above the lines that people paste:\n%s", table)
 	}
 	t.Setenv("LEADER_EXPORTER_KEY", "8")
-	if _, table, _ = command(t, "locks"); !strings.Contains(table,
-		`{key: "42", check_interval: none, databases: ["`+other.Name+`", "postgres"]}`) {
+	if _, table, _ = command(t, "locks"); !strings.Contains(table, inBoth) {
 		t.Errorf("want one line for the key in both databases:\n%s", table)
+	}
+	t.Setenv("LEADER_EXPORTER_DSN", other.DSN)
+	const elsewhere = "For 9 in database postgres (for the variables, also name that database in the connection string):"
+	if _, table, _ = command(t, "locks"); !strings.Contains(table, elsewhere) {
+		t.Errorf("want the condition for another database:\n%s", table)
 	}
 }
 
@@ -247,6 +257,31 @@ func TestLocksReadsEachServerOnce(t *testing.T) {
 	}
 }
 
+// Many targets lead to one server, and another server does not answer.
+func TestLocksKeepsOneConnectionToEachServer(t *testing.T) {
+	db, hangs := ownDatabase(t, pgtest.LogStatements()), ownDatabase(t, nil)
+	if err := hangs.Server.Pause(); err != nil {
+		t.Fatal(err)
+	}
+	const targets = 10
+	config := "targets:\n- {name: hangs, dsn: '" + hangs.DSN + "'}\n"
+	for i := range targets {
+		config += fmt.Sprintf("- {name: t%d, dsn: '%s', locks: [{key: %[1]d}]}\n", i, db.DSN)
+	}
+	args := []string{"locks", "--poll.timeout=1h", "--config.file=" + string(newTestFile(t, config))}
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { run(ctx, args, io.Discard, io.Discard) })
+	admin := db.Connect(t)
+	pgtest.Eventually(t, patience, "all have connected, and one is left", func() (bool, string) {
+		asked := strings.Count(strings.Join(pgtest.Statements(db.Server, "leader-exporter"), ""), "pg_postmaster_start_time")
+		open := backends(t, admin)
+		return asked == targets && open == 1, fmt.Sprint(asked, open)
+	})
+}
+
 func TestLocksGivesUpOnAServerThatHangs(t *testing.T) {
 	db := ownDatabase(t, nil)
 	if err := db.Server.Pause(); err != nil {
@@ -273,6 +308,13 @@ func TestLocksSaysWhatTheRoleCannotSee(t *testing.T) {
 		}
 	}
 	require(`(?s)\d+ +python-1 +postgres +- +- +- +0\n.*KEY=42 .*hint: .*CLIENT.*grant it pg_read_all_stats\n$`)
+	for _, sql := range []string{
+		"REVOKE SELECT ON pg_roles FROM public",
+		"GRANT SELECT ON pg_roles TO public; REVOKE EXECUTE ON FUNCTION pg_get_userbyid FROM public",
+	} {
+		execIn(t, db, sql)
+		require(`(?s)'order 7' +postgres .*python-1 +postgres .*grant it pg_read_all_stats\n$`)
+	}
 	execIn(t, db, "REVOKE EXECUTE ON FUNCTION pg_stat_get_activity, pg_prepared_xact, pg_postmaster_start_time, "+
 		"pg_is_in_recovery, pg_get_userbyid, pg_control_system FROM public")
 	require(`(?s)prepared transaction +- .* no +\d+ +- +- .*KEY=42 .*EXECUTE on pg_stat_get_activity.*on pg_prepared_xact`)

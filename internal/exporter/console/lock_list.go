@@ -90,16 +90,8 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 		"statement regularly on the connection that has the lock, put in that interval instead, such as 10s.\n")
 	keys := byKey(locks)
 	for _, same := range keys[:min(len(keys), maxSettings)] {
-		var datnames []string
-		key, condition := same[0].Key, ""
-		for _, l := range same {
-			datname := l.Datname
-			if !plainName.MatchString(datname) {
-				datname = "YOUR-DATABASE"
-			}
-			datnames = append(datnames, datname)
-		}
-		if len(same) > 1 {
+		key, condition, datnames := same[0].Key, "", databasesOf(same)
+		if len(datnames) > 1 {
 			condition = " (the variables watch only the database of the connection string)"
 		} else if same[0].Elsewhere {
 			condition = " (for the variables, also name that database in the connection string)"
@@ -112,6 +104,21 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 	if len(keys) > maxSettings {
 		fmt.Fprint(w, "\nFor another lock of the table, put in its key and its database.\n")
 	}
+}
+
+// databasesOf returns the databases in which one key is held or watched, because its line replaces the old one.
+func databasesOf(locks []locklist.Lock) (datnames []string) {
+	for _, l := range locks {
+		datnames = append(append(datnames, l.Datname), l.WatchedIn...)
+	}
+	slices.Sort(datnames)
+	datnames = slices.Compact(datnames)
+	for i, datname := range datnames {
+		if !plainName.MatchString(datname) {
+			datnames[i] = "YOUR-DATABASE"
+		}
+	}
+	return datnames
 }
 
 // byKey groups the locks that have one key on one target, because a target lists a key once with all its databases.

@@ -37,6 +37,8 @@ type Lock struct {
 	Waiters int           `json:"waiters"`
 	// Elsewhere is true if Target connects to another database.
 	Elsewhere bool `json:"-"`
+	// WatchedIn has the databases in which the same key is watched: by Target, or with Elsewhere by any target.
+	WatchedIn []string `json:"-"`
 }
 
 // Exclusive is the mode in which a leader holds its lock.
@@ -56,10 +58,12 @@ const (
 // targets lead to it. The timeout applies to connecting, and again to reading. If it is 0, each has a default.
 func Read(ctx context.Context, targets []config.Target, timeout time.Duration) []Server {
 	var working sync.WaitGroup
+	chosen := readers{byServer: make(map[string]*session)}
 	sessions := make([]*session, len(targets))
 	for i, target := range targets {
-		sessions[i] = &session{Target: target, timeout: timeout}
-		working.Go(func() { sessions[i].err = sessions[i].open(ctx) })
+		s := &session{Target: target, index: i, timeout: timeout}
+		sessions[i] = s
+		working.Go(func() { s.err = s.open(ctx); chosen.offer(s) })
 	}
 	working.Wait()
 	groups := byServer(sessions)
@@ -68,9 +72,6 @@ func Read(ctx context.Context, targets []config.Target, timeout time.Duration) [
 		working.Go(func() { servers[i] = g.list(ctx) })
 	}
 	working.Wait()
-	for _, s := range sessions {
-		s.close()
-	}
 	return servers
 }
 
@@ -89,9 +90,10 @@ func byServer(sessions []*session) (groups []group) {
 	return groups
 }
 
-// list reads the locks of the server, with a role that sees all sessions if a target has one.
+// list reads the locks of the server, and closes its last connection.
 func (g group) list(ctx context.Context) Server {
-	reader := g[max(0, slices.IndexFunc(g, func(s *session) bool { return s.SeesAll }))]
+	reader := slices.MinFunc(g, betterReader)
+	defer reader.close()
 	server := Server{InRecovery: reader.InRecovery}
 	var watched []lockkey.Key
 	for _, s := range g {
@@ -112,6 +114,7 @@ func (g group) list(ctx context.Context) Server {
 		server.Locks = append(server.Locks, Lock{
 			Target: s.Name, Datname: e.Datname, Key: e.key.String(), Mode: e.Mode, Kind: kinds[i], Watched: isWatched,
 			Holder: got.holders[e.Owner], Waiters: e.Waiters, Elsewhere: s.Database != e.Datname,
+			WatchedIn: g.watchedIn(s, e),
 		})
 	}
 	return server
@@ -120,14 +123,21 @@ func (g group) list(ctx context.Context) Server {
 // targetOf returns the session of [Lock.Target].
 func (g group) targetOf(e entry) (s *session, isWatched bool) {
 	for _, s := range g {
-		if slices.ContainsFunc(s.Locks, func(l lockwatch.Lock) bool {
-			return l.Key == e.key && (len(l.Databases) == 0 && s.Database == e.Datname ||
-				slices.Contains(l.Databases, e.Datname) || slices.Contains(l.Databases, lockwatch.AllDatabases))
-		}) {
+		if in := s.watchesIn(e.key); slices.Contains(in, e.Datname) || slices.Contains(in, lockwatch.AllDatabases) {
 			return s, true
 		}
 	}
 	return g[max(0, slices.IndexFunc(g, func(s *session) bool { return s.Database == e.Datname }))], false
+}
+
+// watchedIn returns [Lock.WatchedIn].
+func (g group) watchedIn(target *session, e entry) (datnames []string) {
+	for _, s := range g {
+		if s == target || target.Database != e.Datname {
+			datnames = append(datnames, s.watchesIn(e.key)...)
+		}
+	}
+	return datnames
 }
 
 // kindsOf returns the kind of each entry. An election can have any key, and the keys of its auxiliary locks derive from

@@ -111,7 +111,7 @@ func (s *session) read(ctx context.Context, watched []lockkey.Key) (r reading, e
 // sessionsSQL returns the fields of [status.Holder]. Every role sees the name and the user of a session.
 const sessionsSQL = `SELECT pid, backend_start IS NOT NULL AS visible, application_name,
 	to_char(backend_start, 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') AS backend_start,
-	(SELECT rolname FROM pg_roles WHERE oid = usesysid) AS usename,
+	pg_get_userbyid(usesysid) AS usename,
 	CASE WHEN backend_start IS NOT NULL THEN coalesce(host(client_addr), '') END AS client_addr,
 	extract(epoch FROM clock_timestamp() - state_change) AS heartbeat_age_seconds
 FROM pg_stat_get_activity(NULL) WHERE pid = ANY ('{%s}')`
@@ -125,7 +125,7 @@ func (r *reading) addSessions(ctx context.Context, s *session) error {
 	if len(pids) == 0 {
 		return nil
 	}
-	sessions, err := query[status.Holder](ctx, s, fmt.Sprintf(sessionsSQL, strings.Join(pids, ",")))
+	sessions, err := queryRoles[status.Holder](ctx, s, fmt.Sprintf(sessionsSQL, strings.Join(pids, ",")))
 	if s.isRefusal(err) {
 		r.hidden = append(r.hidden, "the role sees only the PID of holders: grant it EXECUTE on pg_stat_get_activity")
 		return nil
@@ -140,7 +140,7 @@ func (r *reading) addSessions(ctx context.Context, s *session) error {
 	return err
 }
 
-const preparedSQL = `SELECT transaction::text::int8 AS xid, gid, (SELECT rolname FROM pg_roles WHERE oid = ownerid)
+const preparedSQL = `SELECT transaction::text::int8 AS xid, gid, pg_get_userbyid(ownerid) AS rolname
 FROM pg_prepared_xact() WHERE transaction = ANY ('{%s}')`
 
 // addPrepared describes the holders that are prepared transactions.
@@ -156,7 +156,7 @@ func (r *reading) addPrepared(ctx context.Context, s *session) error {
 	if len(xids) == 0 {
 		return nil
 	}
-	transactions, err := query[struct {
+	transactions, err := queryRoles[struct {
 		XID          uint32
 		GID, Rolname string
 	}](ctx, s, fmt.Sprintf(preparedSQL, strings.Join(xids, ",")))

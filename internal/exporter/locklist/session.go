@@ -6,8 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -15,6 +14,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
+	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -25,6 +25,7 @@ const maxReceived = 4 << 20
 type session struct {
 	config.Target
 	facts
+	index   int // of the target
 	timeout time.Duration
 	conn    *pgconn.PgConn
 	server  string // identifies the running server; empty if that is unknown
@@ -70,6 +71,18 @@ func (s *session) open(ctx context.Context) error {
 	return err
 }
 
+// watchesIn returns the databases in which the target watches the key.
+func (s *session) watchesIn(key lockkey.Key) (datnames []string) {
+	for _, lock := range s.Locks {
+		if lock.Key == key && len(lock.Databases) == 0 {
+			datnames = append(datnames, s.Database)
+		} else if lock.Key == key {
+			datnames = append(datnames, lock.Databases...)
+		}
+	}
+	return datnames
+}
+
 // withTimeout applies the configured timeout, or else the standard one.
 func (s *session) withTimeout(ctx context.Context, standard time.Duration) (context.Context, context.CancelFunc) {
 	timeout := cmp.Or(s.timeout, standard)
@@ -83,26 +96,11 @@ func (s *session) connect(ctx context.Context) error {
 	}
 	settings := base.Config.Copy()
 	settings.RuntimeParams["application_name"] = cmp.Or(settings.RuntimeParams["application_name"], "leader-exporter")
-	settings.MaxProtocolMessageBodyLen = maxReceived
-	settings.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := base.DialFunc(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return limitedConn{conn, io.LimitReader(conn, maxReceived)}, nil
-	}
+	pgconnect.LimitInput(settings, maxReceived, maxReceived)
 	pgconnect.ShareTimeout(ctx, settings)
 	s.conn, err = pgconn.ConnectConfig(ctx, settings)
 	return err
 }
-
-// limitedConn reads through a limit.
-type limitedConn struct {
-	net.Conn
-	limited io.Reader
-}
-
-func (c limitedConn) Read(p []byte) (int, error) { return c.limited.Read(p) }
 
 func (s *session) close() {
 	if s.conn != nil {
@@ -136,6 +134,15 @@ func query[Row any](ctx context.Context, s *session, sql string) ([]Row, error) 
 		}
 	}
 	return rows, nil
+}
+
+// queryRoles is query for a statement that calls pg_get_userbyid. Some servers refuse that function, and others pg_roles.
+func queryRoles[Row any](ctx context.Context, s *session, sql string) ([]Row, error) {
+	rows, err := query[Row](ctx, s, sql)
+	if s.isRefusal(err) {
+		return query[Row](ctx, s, strings.ReplaceAll(sql, "pg_get_userbyid(", "(SELECT rolname FROM pg_roles WHERE oid = "))
+	}
+	return rows, err
 }
 
 // isRefusal reports whether the server has refused a statement, as some managed ones do with certain functions. The
