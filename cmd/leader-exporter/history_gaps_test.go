@@ -29,26 +29,57 @@ const night = `
 	`{"start":@102,"end":@124,"cause":"unknown"},{"start":@124,"end":@124,"cause":"free"}]}
 "pid":6,"application_name":"d","started_after":@124,"start":@125,"last_seen":@130,"gaps":[]}`
 
-func TestTermsWithGapsAnswersAsThePageDoes(t *testing.T) {
-	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
-	dusk := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
-	at := func(second int) string { return dusk.Add(time.Duration(second) * time.Second).Format(time.RFC3339) }
+// story is a history file whose times count from dusk.
+type story struct {
+	dusk    time.Time
+	file    string // the flag
+	inTable *strings.Replacer
+}
+
+func (s story) at(second int) string {
+	return s.dusk.Add(time.Duration(second) * time.Second).Format(time.RFC3339)
+}
+
+func newStory(t *testing.T, ago time.Duration, terms string) story {
+	t.Helper()
+	s := story{dusk: time.Now().Add(-ago).Truncate(time.Second).UTC()}
 	var inFile, inTable []string // pairs for a replacer, the longest numbers first
 	for second := 130; second >= 0; second-- {
-		inFile = append(inFile, fmt.Sprint("@", second), `"`+at(second)+`"`)
-		inTable = append(inTable, strings.Replace(at(second), "Z", ".000Z", 1), fmt.Sprint("@", second))
+		inFile = append(inFile, fmt.Sprint("@", second), `"`+s.at(second)+`"`)
+		inTable = append(inTable, strings.Replace(s.at(second), "Z", ".000Z", 1), fmt.Sprint("@", second))
 	}
 	inFile = append(inFile, "\n", "\n"+`{"target":"default","datname":"db","lock":"background-leader","visible":true,`)
-	file := "--history.path=" + string(newTestFile(t, strings.NewReplacer(inFile...).Replace(night)+"\n"))
+	s.file = "--history.path=" + string(newTestFile(t, strings.NewReplacer(inFile...).Replace(terms)+"\n"))
+	s.inTable = strings.NewReplacer(inTable...)
+	return s
+}
+
+// sources returns the flags that make terms read the file, and ask an exporter that has it.
+func (s story) sources(t *testing.T) []string {
+	t.Helper()
+	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
+	return []string{s.file, "--url=" + startExporter(t, s.file).url}
+}
+
+// requireRows compares the table that terms prints, followed by the first words of its standard error.
+func (s story) requireRows(t *testing.T, want string, flags ...string) {
+	t.Helper()
 	noise := regexp.MustCompile(` +(default|db|background-leader|-)\b| +-|1h0m.*?s|5\dm.*?s`)
-	for _, source := range []string{file, "--url=" + startExporter(t, file).url} {
+	code, out, problem := command(t, append([]string{"terms"}, flags...)...)
+	_, rows, _ := strings.Cut(noise.ReplaceAllString(s.inTable.Replace(out), ""), "\n")
+	rows += regexp.MustCompile(`^leader-exporter: terms: |(?s)[,:].*`).ReplaceAllString(problem, "")
+	if diff := cmp.Diff(strings.Fields(want), strings.Fields(rows)); diff != "" || code != exitOK {
+		t.Errorf("terms %s: exit code %d (-want +got):\n%s\n%s%s", flags, code, diff, out, problem)
+	}
+}
+
+func TestTermsWithGapsAnswersAsThePageDoes(t *testing.T) {
+	s := newStory(t, time.Hour, night)
+	at := s.at
+	for _, source := range s.sources(t) {
 		requireRows := func(want string, flags ...string) {
 			t.Helper()
-			_, out, problem := command(t, append([]string{"terms", source}, flags...)...)
-			_, rows, _ := strings.Cut(noise.ReplaceAllString(strings.NewReplacer(inTable...).Replace(out), ""), "\n")
-			if diff := cmp.Diff(strings.Fields(want), strings.Fields(rows)); diff != "" || problem != "" {
-				t.Errorf("terms %s %s: %s(-want +got):\n%s\n%s", source, flags, problem, diff, out)
-			}
+			s.requireRows(t, want, append(flags, source)...)
 		}
 		requireRows(`
 			@125 unknown at least 5s led 6 d
@@ -65,8 +96,10 @@ func TestTermsWithGapsAnswersAsThePageDoes(t *testing.T) {
 			@10 @15 5s did not lead 1 psql
 				@10 @15 5s gap: no_replica`, "--gaps")
 		requireRows("@20 @30 10s led 2 a @30 @54 24s gap: free", "--gaps", "--from="+at(40), "--to="+at(50))
-		requireRows("", "--from="+at(40), "--to="+at(50))
-		requireRows("@54 @60 6s did not lead 3 psql @54 @60 6s gap: no_replica", "--gaps", "--to="+at(58), "--limit=1")
+		requireRows("no term found", "--from="+at(40), "--to="+at(50))
+		requireRows("@54 @60 6s did not lead 3 psql @54 @60 6s gap: no_replica --limit=1 has left out older terms",
+			"--gaps", "--to="+at(58), "--limit=1")
+		requireRows("@10 @15 5s 1 psql", "--to="+at(18), "--limit=1")
 		requireRows("@90 @124 34s 5 c", "--from="+at(100), "--to="+at(101))
 
 		_, out, _ := command(t, "terms", source, "--gaps", "--output=json", "--from="+at(40), "--to="+at(100))
@@ -93,6 +126,51 @@ func TestTermsWithGapsAnswersAsThePageDoes(t *testing.T) {
 			t.Errorf("terms %s as JSON (-want +got):\n%s", source, diff)
 		}
 	}
+}
+
+// A new cluster has replaced the server of a, whose term therefore never ends. Later, b gives the lock up.
+const upgrade = `
+"pid":1,"application_name":"a","started_after":@9,"start":@10,"last_seen":@20,"gaps":[` +
+	`{"start":@20,"end":@40,"cause":"unknown"}]}
+"pid":2,"application_name":"b","started_after":@39,"start":@40,"last_seen":@99,"end":@100,"gaps":[` +
+	`{"start":@100,"end":@130,"cause":"free"}]}`
+
+func TestOnlyTheNewestTermOfALockReachesThePresent(t *testing.T) {
+	const a = "@10 unknown at least 10s led 1 a @20 @40 20s unknown"
+	for ago, last := range map[time.Duration]string{
+		130 * time.Second: "@100 ongoing at least 30s gap: free",
+		time.Hour:         "@100 unknown at least 30s gap: free @130 now unknown", // no poll has seen the lock since
+	} {
+		s := newStory(t, ago, upgrade)
+		for _, source := range s.sources(t) {
+			s.requireRows(t, "@40 @100 1m0s led 2 b "+last+" "+a, source, "--gaps")
+			s.requireRows(t, a, source, "--gaps", "--to="+s.at(30))
+		}
+	}
+}
+
+func TestGapIsOngoingUntilTheNextLeader(t *testing.T) {
+	db := pgtest.Database(t)
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	t.Setenv("LEADER_EXPORTER_KEY", "42")
+	t.Setenv("LEADER_EXPORTER_CHECK_INTERVAL", "none")
+	e := startExporter(t)
+	await := func(pattern string) {
+		t.Helper()
+		pgtest.Eventually(t, patience, pattern, func() (bool, string) {
+			_, out, problem := command(t, "terms", "--gaps", "--url="+e.url)
+			return regexp.MustCompile(pattern).MatchString(out + problem), out + problem
+		})
+	}
+	await(`no term found.*leader-exporter check`)
+	first := lockAs(t, db, "first", "SELECT pg_advisory_lock(42)")
+	await(`Z +ongoing .* first `)
+	if err := first.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	await(` first .*\n(  .*\n)*  \S+Z +ongoing +at least \S+ +gap: free `)
+	lockAs(t, db, "second", "SELECT pg_advisory_lock(42)")
+	await(`Z +ongoing .* second .*\n(  .*\n)*.* first .*\n(  \S+Z +\S+Z .*\n)+$`)
 }
 
 func TestTermsWithGapsNamesAnExporterThatIsTooOld(t *testing.T) {

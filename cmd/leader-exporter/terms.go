@@ -62,11 +62,16 @@ func (p *program) printTerms(ctx context.Context) int {
 		return p.fail("terms: --limit=%v: want 0 or more", p.terms.query.Limit)
 	}
 	read, err := p.terms.reader(ctx, p.history.Path)
-	if err == nil {
-		err = console.PrintTerms(p.stdout, p.output, p.terms.query, read)
-	}
 	if err != nil {
 		return p.fail("terms: %v", err)
+	}
+	switch printed, err := console.PrintTerms(p.stdout, p.output, p.terms.query, read); {
+	case err != nil:
+		return p.fail("terms: %v", err)
+	case printed.IsCut:
+		p.fail("terms: --limit=%v has left out older terms: --limit=0 prints all", printed.Terms)
+	case printed.Terms == 0:
+		p.fail(`terms: no term found, which does not mean that a replica led: "leader-exporter check" says who leads now`)
 	}
 	return exitOK
 }

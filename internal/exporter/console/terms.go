@@ -18,11 +18,18 @@ const termLayout = "2006-01-02T15:04:05.000Z"
 // ReadTerms returns one page of terms.
 type ReadTerms func(history.Query) (status.TermsResponse, error)
 
+// Printed says how complete a list of terms is.
+type Printed struct {
+	Terms int
+	IsCut bool // the limit has left older terms out
+}
+
 // PrintTerms prints the terms that match the query: as lines of JSON if format is json, otherwise as a table. It reads
 // one page after the other. Without a Limit, it prints all terms. With Gaps, it also says when nobody led.
-func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) error {
+func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) (printed Printed, err error) {
 	encoder := json.NewEncoder(Writer{w})
 	table := &longTable{}
+	withGaps := gapPrinter{table: table, query: q, read: read, newest: make(map[lockName]status.Term)}
 	switch {
 	case format == "json":
 	case q.Gaps:
@@ -35,12 +42,14 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 		q.Limit = min(left, status.MaxTerms)
 		page, err := read(q)
 		if err != nil {
-			return err
+			return printed, err
 		}
 		for _, term := range page.Terms {
 			switch {
 			case format != "json" && q.Gaps:
-				printWithGaps(table, judge(term), q)
+				if err := withGaps.print(judge(term)); err != nil {
+					return printed, err
+				}
 			case format != "json":
 				printTerm(table, term)
 			case q.Gaps:
@@ -50,16 +59,17 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) err
 				err = encoder.Encode(term)
 			}
 			if err != nil {
-				return fmt.Errorf("write output: %w", err)
+				return printed, fmt.Errorf("write output: %w", err)
 			}
 		}
+		printed = Printed{Terms: printed.Terms + len(page.Terms), IsCut: page.Next != ""}
 		left -= len(page.Terms)
 		q.Cursor = page.Next
 	}
 	if err := table.print(w); err != nil {
-		return fmt.Errorf("write output: %w", err)
+		return printed, fmt.Errorf("write output: %w", err)
 	}
-	return nil
+	return printed, nil
 }
 
 // printTerm adds a row to the table.

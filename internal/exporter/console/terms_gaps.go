@@ -37,40 +37,93 @@ func judge(t status.Term) judgedTerm {
 	return judged
 }
 
-// printWithGaps adds a row for a term, and below it one for each of its gaps that overlaps the period of the query.
-func printWithGaps(table *longTable, t judgedTerm, q history.Query) {
-	format := func(at time.Time) string { return at.UTC().Format(termLayout) }
+// longestLag is how old the last record of a lock can be while polls see it. A file has the last poll of a minute ago,
+// and clocks differ.
+const longestLag = 2 * time.Minute
+
+// gapPrinter fills the table of terms with their gaps.
+type gapPrinter struct {
+	table  *longTable
+	query  history.Query
+	read   ReadTerms
+	newest map[lockName]status.Term
+}
+
+type lockName struct{ target, datname, lock string }
+
+// isNewest reports whether the lock has had no later term. The list does not tell: its period can leave later terms
+// out, and a term of an earlier cluster or key never ends.
+func (p gapPrinter) isNewest(t status.Term) (bool, error) {
+	name := lockName{t.Target, t.Datname, t.Lock}
+	newest, isKnown := p.newest[name]
+	if !isKnown {
+		if newest = t; !t.Ongoing {
+			page, err := p.read(history.Query{Target: t.Target, Datname: t.Datname, Lock: t.Lock, Limit: 1})
+			if err != nil {
+				return false, err
+			}
+			if len(page.Terms) > 0 {
+				newest = page.Terms[0]
+			}
+		}
+		p.newest[name] = newest
+	}
+	return !newest.Start.After(t.Start), nil
+}
+
+// print adds a row for a term, and below it one for each of its gaps that overlaps the period of the query.
+func (p gapPrinter) print(t judgedTerm) error {
+	isNewest, err := p.isNewest(t.Term)
+	if err != nil {
+		return err
+	}
+	p.printTerm(t)
+	seen := t.LastSeen // up to when the record says what happened
+	if t.End != nil {
+		seen = *t.End
+	}
+	for i, gap := range t.Gaps {
+		end, atLeast := formatTime(gap.End), ""
+		if isNewest && i == len(t.Gaps)-1 && !gap.End.Before(seen) { // no poll has seen it end
+			if end, atLeast = "ongoing", "at least "; time.Since(gap.End) > longestLag {
+				end = "unknown"
+			}
+		}
+		p.printGap(t.Term, gap.Gap, end, atLeast)
+		if gap.End.After(seen) {
+			seen = gap.End
+		}
+	}
+	if isNewest && time.Since(seen) > longestLag {
+		p.printGap(t.Term, history.Gap{Start: seen, End: time.Now(), Cause: history.Unknown}, "now", "")
+	}
+	return nil
+}
+
+func (p gapPrinter) printTerm(t judgedTerm) {
 	length, _ := t.Length()
 	end, lasted := "unknown", length.Round(time.Millisecond).String()
 	switch {
 	case t.Ongoing:
 		end = "ongoing"
 	case t.End != nil:
-		end = format(*t.End)
+		end = formatTime(*t.End)
 	}
 	if t.AtLeast {
 		lasted = "at least " + lasted
 	}
-	table.add("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n", format(t.Start), end, lasted, t.State,
+	p.table.add("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n", formatTime(t.Start), end, lasted, t.State,
 		t.Target, t.Datname, t.Lock, pid(t.PID), orDash(t.ApplicationName), orDash(t.Usename), orDash(t.ClientAddr))
-	add := func(from, to time.Time, end, state string) {
-		if to.After(from) && to.After(q.From) && (q.To.IsZero() || from.Before(q.To)) {
-			table.add("  %s\t%s\t%v\t%s\t%s\t%s\t%s\t-\t-\t-\t-\n",
-				format(from), end, to.Sub(from).Round(time.Millisecond), state, t.Target, t.Datname, t.Lock)
-		}
-	}
-	seen := t.LastSeen
-	for _, gap := range t.Gaps {
-		add(gap.Start, gap.End, format(gap.End), gapState(gap.Cause))
-		if gap.End.After(seen) {
-			seen = gap.End
-		}
-	}
-	const longestLag = 2 * time.Minute // a file has the last poll of a minute ago, and clocks differ
-	if t.End == nil && time.Since(seen) > longestLag {
-		add(seen, time.Now(), "now", gapState(history.Unknown))
+}
+
+func (p gapPrinter) printGap(t status.Term, gap history.Gap, end, atLeast string) {
+	if q := p.query; gap.End.After(gap.Start) && gap.End.After(q.From) && (q.To.IsZero() || gap.Start.Before(q.To)) {
+		p.table.add("  %s\t%s\t%s%v\t%s\t%s\t%s\t%s\t-\t-\t-\t-\n", formatTime(gap.Start), end, atLeast,
+			gap.End.Sub(gap.Start).Round(time.Millisecond), gapState(gap.Cause), t.Target, t.Datname, t.Lock)
 	}
 }
+
+func formatTime(at time.Time) string { return at.UTC().Format(termLayout) }
 
 // gapState calls only those periods a gap that the status page draws as one.
 func gapState(cause history.Cause) string {

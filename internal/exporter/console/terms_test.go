@@ -26,10 +26,11 @@ func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {
 		page.Terms = make([]status.Term, end-begin)
 		return page, nil
 	}
-	for limit, want := range map[int]int{0: all, 1500: 1500, 3: 3} {
+	for limit, want := range map[int]int{0: all, all: all, 1500: 1500, 3: 3} {
 		var lines strings.Builder
-		if err := console.PrintTerms(&lines, "json", history.Query{Limit: limit}, read); err != nil {
-			t.Fatal(err)
+		printed, err := console.PrintTerms(&lines, "json", history.Query{Limit: limit}, read)
+		if err != nil || printed != (console.Printed{Terms: want, IsCut: want < all}) {
+			t.Errorf("limit %d: %+v, %v", limit, printed, err)
 		}
 		if got := strings.Count(lines.String(), "\n"); got != want {
 			t.Errorf("limit %d: printed %d terms, want %d", limit, got, want)
@@ -51,7 +52,7 @@ func TestTableOfManyTermsIsAlignedAndCheap(t *testing.T) {
 	var out pieces
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	err := console.PrintTerms(&out, "table", history.Query{}, func(history.Query) (status.TermsResponse, error) {
+	_, err := console.PrintTerms(&out, "table", history.Query{}, func(history.Query) (status.TermsResponse, error) {
 		return status.TermsResponse{Terms: terms}, nil
 	})
 	runtime.ReadMemStats(&after)
