@@ -38,7 +38,7 @@ func (o *upOptions) declare(flags *pflag.FlagSet) {
 		"GRAFANA_TOKEN, or GRAFANA_USER (default: admin) and GRAFANA_PASSWORD.")
 	flags.StringVar(&o.Exporter, "exporter", "", "Path of leader-exporter. Default: the folder of this program.")
 	flags.StringVar(&o.Prometheus, "prometheus", "prometheus", "Path of Prometheus.")
-	flags.StringVar(&o.Alertmanager, "alertmanager", "prometheus-alertmanager", "Path of Alertmanager.")
+	flags.StringVar(&o.Alertmanager, "alertmanager", stack.FindAlertmanager(), "Path of Alertmanager.")
 }
 
 func (o *upOptions) validate() error {

@@ -2,8 +2,15 @@ package main
 
 import (
 	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
+
+	"github.com/plexsphere/leader-exporter/internal/demo/stack"
 )
 
 func TestRunReportsWrongFlags(t *testing.T) {
@@ -48,5 +55,29 @@ func TestRunReportsWrongFlags(t *testing.T) {
 	code := run(t.Context(), []string{"replica"}, &stdout, &stderr)
 	if code != exitBroken || strings.Contains(stderr.String(), "cr3t") {
 		t.Errorf("malformed DSN: exit code %d, stderr %q", code, stderr.String())
+	}
+}
+
+func TestAlertmanagerIsFoundUnderEitherName(t *testing.T) {
+	installed, err := exec.LookPath(stack.FindAlertmanager())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, isFound := range map[string]bool{"alertmanager": true, "prometheus-alertmanager": true, "other": false} {
+		path := t.TempDir()
+		if err := os.Symlink(installed, filepath.Join(path, name)); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", path) // it has no apt-get, so the script installs nothing
+		out, err := exec.Command("../../dev/tools/setup.sh", "alertmanager").CombinedOutput()
+		if (err == nil) != isFound {
+			t.Errorf("%s: the set-up: %v\n%s", name, err, out)
+		}
+		var o upOptions
+		o.declare(pflag.NewFlagSet("up", pflag.ContinueOnError))
+		o.Exporter, o.Prometheus = installed, installed
+		if err := o.findPrograms(); (err == nil) != isFound {
+			t.Errorf("%s: the demo: %v", name, err)
+		}
 	}
 }

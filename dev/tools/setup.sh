@@ -57,7 +57,7 @@ has_postgresql() {
 # only on root's PATH.
 has_server() { has "$1" || [ -x "/usr/sbin/$1" ]; }
 
-has_alertmanager() { has prometheus-alertmanager; }
+has_alertmanager() { has prometheus-alertmanager || has alertmanager; }
 
 # has_mkdocs also looks for the theme, which is a package of its own.
 has_mkdocs() { has mkdocs && mkdocs build --help | grep -qw material; }

@@ -53,7 +53,7 @@ func newTestbed(t *testing.T, scenarios []scenario, configure func(*stack.Config
 	cfg := stack.Config{
 		Replicas: 3, CheckInterval: 500 * time.Millisecond, LoopInterval: 30 * time.Second,
 		Demo: filepath.Join(bin, "plexsphere-demo"), Exporter: filepath.Join(bin, "leader-exporter"),
-		Prometheus: "prometheus", Alertmanager: "prometheus-alertmanager",
+		Prometheus: "prometheus", Alertmanager: stack.FindAlertmanager(),
 	}
 	configure(&cfg)
 	b := &testbed{deployments: make(map[string]*testDeployment)}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"os/exec"
 	"strings"
 	"time"
 
@@ -30,6 +31,15 @@ type Monitor struct {
 	Prometheus, alertmanager string // addresses
 	Receiver                 *AlertReceiver
 	interval                 time.Duration // of scrapes and evaluations
+}
+
+// FindAlertmanager returns the name under which Alertmanager is on the PATH: Debian's, or else its usual one.
+func FindAlertmanager() string {
+	const inDebian = "prometheus-alertmanager"
+	if _, err := exec.LookPath(inDebian); err == nil {
+		return inDebian
+	}
+	return "alertmanager"
 }
 
 // StartMonitor starts Prometheus, Alertmanager and the receiver. Close the result even if there is an error.
