@@ -183,11 +183,11 @@ func TestWarningNamesTheJobThatWaits(t *testing.T) {
 		return nil
 	}))
 	<-isRunning
-	time.Sleep(time.Second / 2) // so the long job is the first to have run for a check interval
+	await(t, db, "SELECT now() - began > '1s' FROM plexsphere_schedule_attempts") // for longer than a check interval
 	late := r.job(t, "late", record)
 	go func() { _ = late.Run(t.Context()) }()
 	r.awaitLog(t, "background work waits for a connection")
-	if lines := r.logs.With("loop=long"); len(lines) > 0 {
+	if lines := r.logs.With("waits for a connection"); len(lines) != 1 || !strings.Contains(lines[0], "loop=late") {
 		t.Error(lines)
 	}
 }

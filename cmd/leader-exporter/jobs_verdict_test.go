@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -109,10 +110,12 @@ func (s service) pass(d string) {
 		"AGO", "- interval '"+d+"'"))
 }
 
+// runs waits for the call of the job's function. Until then, the job starts anew if its due time moves.
 func (s service) runs(spec, length string) {
-	s.start(spec, blocks)
+	var isCalled atomic.Bool
+	s.start(spec, func(ctx context.Context, due time.Time) error { isCalled.Store(true); return blocks(ctx, due) })
 	s.runOnce()
-	s.await("began IS NOT NULL")
+	pgtest.Eventually(s, patience, "the job runs", func() (bool, string) { return isCalled.Load(), "" })
 	s.pass(length)
 }
 

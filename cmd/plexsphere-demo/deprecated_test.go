@@ -43,7 +43,7 @@ func TestDeprecatedPackagesRunAndVerifyAReplica(t *testing.T) {
 	})
 	pgtest.Eventually(t, time.Minute, "one row is left", func() (bool, string) {
 		rows, err := work.Outstanding(ctx, pool)
-		return rows == 1 && leaders.Terms() == 1, fmt.Sprint(rows, err)
+		return rows == 1 && leaders.Terms() == 1, fmt.Sprintf("%d rows, %d terms, %v", rows, leaders.Terms(), err)
 	})
 	account, err := work.Close(ctx, pool, time.Hour)
 	if !strings.HasPrefix(fmt.Sprint(account.Err()), "audit-archiver row") {
