@@ -136,7 +136,7 @@ func query[Row any](ctx context.Context, s *session, sql string) ([]Row, error) 
 	return rows, nil
 }
 
-// queryRoles is query for a statement that calls pg_get_userbyid. Some servers refuse that function, and others pg_roles.
+// queryRoles is query for a statement with pg_get_userbyid. Some servers refuse that function, and others pg_roles.
 func queryRoles[Row any](ctx context.Context, s *session, sql string) ([]Row, error) {
 	rows, err := query[Row](ctx, s, sql)
 	if s.isRefusal(err) {
