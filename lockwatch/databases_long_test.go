@@ -97,7 +97,10 @@ func TestLoadDutyCycleAtAHundredThousandLocks(t *testing.T) {
 		t.Errorf("holder %+v", l.Holder())
 	}
 	exec(t, holder, "SELECT pg_advisory_unlock_all()")
-	await(t, w, "unheld", isUnheld)
+	pgtest.Eventually(t, 5*patience, "the budget allows the reading that shows the unlock", func() (bool, string) {
+		s := w.Snapshot()
+		return isUnheld(s), fmt.Sprint(s.Locks)
+	})
 	polls := func(n uint64) lockwatch.Snapshot {
 		from := w.Snapshot().PollDuration.Count
 		pgtest.Eventually(t, 5*patience, fmt.Sprintf("%d polls at the slower pace", n), func() (bool, string) {

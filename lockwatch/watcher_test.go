@@ -99,7 +99,7 @@ func holderOf(s lockwatch.Snapshot) *lockwatch.Holder {
 
 func isHeld(s lockwatch.Snapshot) bool { return s.Err == nil && holderOf(s) != nil }
 func isUnheld(s lockwatch.Snapshot) bool {
-	return s.Err == nil && len(s.Locks) == 1 && holderOf(s) == nil
+	return s.Err == nil && len(s.Locks) == 1 && s.Locks[0].Known && holderOf(s) == nil
 }
 func isDown(s lockwatch.Snapshot) bool { return s.Err != nil && s.At.After(s.LastSuccess) }
 
