@@ -107,12 +107,13 @@ func (result *pollResult) addRow(r *row) error {
 	return nil
 }
 
-// addRow adds a session that holds the lock or waits for it.
+// addRow adds a session that holds the lock or waits for it. A replica that begins its term has the lock only shared
+// while it reads pg_locks. It keeps the lock of its term meanwhile, and stays the holder.
 func (o *observation) addRow(r *row) {
 	switch {
 	case !r.granted:
 		o.waiters++
-	case r.mode == "ExclusiveLock":
+	case r.mode == "ExclusiveLock", r.term != 0:
 		o.holder, o.activity, o.term = new(r.holder), r.activity, r.term
 		o.activity.HasTerm = r.term != 0
 		o.lastStatement, o.isBeginning, o.isWorking, o.wasActive = r.lastStatement, r.isBeginning, r.isWorking, r.wasActive

@@ -213,13 +213,25 @@ func TestChecksOfALeaderCauseNoReadings(t *testing.T) {
 // elect runs an elector, and returns when it leads.
 func elect(t *testing.T, dsn string) (stop func()) {
 	t.Helper()
+	elector, stop := startElector(t, dsn, 400*time.Millisecond)
+	awaitLeader(t, elector)
+	return stop
+}
+
+func awaitLeader(t *testing.T, elector *leader.Elector) {
+	t.Helper()
+	pgtest.Eventually(t, 30*time.Second, "the replica leads", func() (bool, string) { return elector.IsLeader(), "" })
+}
+
+func startElector(t *testing.T, dsn string, checkInterval time.Duration) (_ *leader.Elector, stop func()) {
+	t.Helper()
 	pool, err := pgxpool.New(t.Context(), dsn)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(pool.Close)
 	elector, err := leader.New(leader.Config{
-		Pool: pool, CheckInterval: 400 * time.Millisecond, Logger: slog.New(slog.DiscardHandler),
+		Pool: pool, CheckInterval: checkInterval, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -228,8 +240,7 @@ func elect(t *testing.T, dsn string) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() { _ = elector.Run(ctx) })
 	t.Cleanup(running.Wait)
-	pgtest.Eventually(t, 30*time.Second, "the replica leads", func() (bool, string) { return elector.IsLeader(), "" })
-	return func() {
+	return elector, func() {
 		cancel()
 		running.Wait()
 	}
