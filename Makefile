@@ -23,8 +23,11 @@ include dev/tests.mk dev/plugin.mk dev/release/release.mk
 .DEFAULT_GOAL := help
 
 .PHONY: help
-help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+help:
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+		/^[a-z0-9-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Start here
 
 .PHONY: demo
 demo: demo-setup ## Run PostgreSQL, replicas, the exporter, Prometheus and Alertmanager on this machine
@@ -40,21 +43,20 @@ demo-setup:
 build: ## Build the commands into bin/
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
 
-.PHONY: setup
-setup: ## Install the programs that tests and demo need (as root), or list them
-	@dev/tools/setup.sh $(TEST_NEEDS) $(LONG_NEEDS)
-	@dev/tools/kubernetes.sh >/dev/null
+.PHONY: test
+test: ## Run go vet and the quick tests
+	+@$(call in_order,test-setup test-quick)
 
 # Run a separate make for each part, because golangci-lint cannot run twice at the same time.
 .PHONY: lint lint-root lint-dev lint-plugin lint-rules-3 lint-workflows lint-python
-lint: ## Check formatting and go.mod, and run go vet and golangci-lint
-	+@$(call in_order,lint-root lint-dev lint-plugin lint-rules-3 lint-workflows lint-python)
+lint: ## Check formatting and go.mod, and run the linters for Go, Python and the workflows
+	@dev/tools/setup.sh go
+	+@$(TIMED) sh -c '$(call in_order,lint-root lint-dev lint-plugin lint-rules-3 lint-workflows lint-python)'
 
 lint-root: bin/golangci-lint
 	$(GO) mod tidy -diff
 	bin/golangci-lint fmt --diff
 	bin/golangci-lint run ./...
-	cd dev && ../bin/golangci-lint run $(DEV_QUICK)
 
 lint-dev: bin/golangci-lint
 	$(GO) -C dev mod tidy -diff
@@ -96,6 +98,17 @@ bin/benchstat: dev/tools/go.mod dev/tools/go.sum
 	$(GO) -C dev/tools build -o ../../$@ golang.org/x/perf/cmd/benchstat
 	@touch $@
 
+##@ Change the code
+
+.PHONY: setup
+setup: ## Install the programs that tests and demo need (as root), or list them
+	@dev/tools/setup.sh $(TEST_NEEDS) $(LONG_NEEDS)
+	@dev/tools/kubernetes.sh >/dev/null
+
+.PHONY: clean
+clean: ## Delete all build results
+	rm -rf bin dist .cache coverage.out $(PLUGIN)/node_modules $(PLUGIN)/dist $(PLUGIN)/*.zip
+
 .PHONY: tidy
 tidy: ## Run go mod tidy in each module; the others depend on the main one
 	@set -e; for module in . dev $(PLUGIN) dev/tools $(PROMETHEUS_3); do $(GO) -C $$module mod tidy; done
@@ -134,6 +147,8 @@ golden: generate ## Also update the expected output of tests; review the diff li
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -count=1 -run '^TestFramesMatchGoldenFiles$$' \
 		./pkg/plugin -update
 
+##@ Measure and document
+
 # Run nothing else on the machine while the benchmarks run. See docs/performance.md.
 BENCH = dev/bench
 BENCH_NEEDS = prometheus-sql-exporter prometheus-postgres-exporter
@@ -163,7 +178,3 @@ docs: ## Build the documentation as a website into .cache/site
 	@dev/tools/setup.sh mkdocs
 	@mkdocs build --quiet --strict
 	@echo "open .cache/site/index.html"
-
-.PHONY: clean
-clean: ## Delete all build results
-	rm -rf bin dist .cache coverage.out $(PLUGIN)/node_modules $(PLUGIN)/dist $(PLUGIN)/*.zip

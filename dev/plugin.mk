@@ -17,6 +17,8 @@ $(PLUGIN)/node_modules/.package-lock.json: $(PLUGIN)/package.json $(PLUGIN)/pack
 	cd $(PLUGIN) && npm ci --prefer-offline --loglevel=error
 	@touch $@
 
+##@ Grafana plugin
+
 # SOURCE_DATE_EPOCH is the time of the commit, so that the same commit always produces the same files.
 .PHONY: plugin
 plugin: $(PLUGIN)/node_modules/.package-lock.json ## Build the Grafana plugin in grafana-plugin/dist and as a zip file
@@ -33,7 +35,6 @@ plugin: $(PLUGIN)/node_modules/.package-lock.json ## Build the Grafana plugin in
 test-plugin: ## Build and test the Grafana plugin, and test what all dashboards show
 	@dev/tools/setup.sh promtool chromium
 	@dev/tools/timed.sh "$@ npm ci" $(MAKE) $(PLUGIN)/node_modules/.package-lock.json
-	@dev/tools/timed.sh "$@ lint" $(MAKE) lint-plugin
 	@dev/tools/timed.sh "$@ frontend" $(MAKE) plugin-frontend
 	@dev/tools/timed.sh "$@ package" $(MAKE) plugin-package
 	@dev/tools/timed.sh "$@ backend" $(MAKE) plugin-backend

@@ -11,7 +11,7 @@ PYTHON_NEEDS = psycopg prometheus_client flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.
 LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS) $(PYTHON_NEEDS)
 
-# The linter runs go vet.
+# test-vet and the linter run go vet.
 TEST = test -vet=off -count=1
 # The race detector needs cgo, but the programs that tests build do not.
 RACE = -race -exec 'env CGO_ENABLED=0'
@@ -36,13 +36,14 @@ together = $(TIMED) $(MAKE) -j 2 --output-sync=target $1
 # Most tests wait for servers and leave the processors idle. So a part that only computes runs behind them. Parts that
 # measure times run alone. What fails soonest comes first.
 
-.PHONY: test test-long test-setup test-long-setup
-test: ## Run the linter and the quick tests
-	+@$(call in_order,test-setup verify test-quick)
+##@ Long tests
 
+# Each stage needs only "make setup" before it. The GitHub workflow runs each in a job of its own.
+LONG_STAGES = test-faults-and-rules test-versions-and-plugin test-shipping test-pages test-episodes test-load
+
+.PHONY: test-long test-setup test-long-setup
 test-long: ## Run the long tests: faults, chaos, load, alerts, the plugin, PostgreSQL 14 and 18
-	+@$(call in_order,test-long-setup test-faults-and-rules test-versions-and-plugin test-shipping \
-		test-pages test-episodes test-load)
+	+@$(call in_order,test-long-setup $(LONG_STAGES))
 
 test-setup:
 	@$(TIMED) dev/tools/setup.sh $(TEST_NEEDS)
@@ -50,13 +51,10 @@ test-setup:
 test-long-setup:
 	@$(TIMED) $(MAKE) setup
 
-.PHONY: test-quick test-lint
+.PHONY: test-quick
 # More parts at once would not be faster on two processors, and would make tests miss their time limits.
 test-quick:
-	+@$(TIMED) $(MAKE) -j 2 test-unit test-lint-behind test-queries-behind test-dev
-
-test-lint:
-	@$(TIMED) $(MAKE) lint-root
+	+@$(TIMED) $(MAKE) -j 2 test-unit test-manifests test-vet test-queries test-dev
 
 # Each of these takes one processor. So the other stays free for the faults, and takes the next part when they end.
 COMPUTING = test-rules-behind test-rules-3-behind test-simulated-behind
@@ -70,15 +68,12 @@ all-faults:
 	+@$(call in_order,test-faults test-chaos test-ha)
 	+@$(call together,test-soak test-waiting)
 
-.PHONY: test-versions-and-plugin all-versions all-compiling
+.PHONY: test-versions-and-plugin all-versions
 test-versions-and-plugin:
-	+@$(call together,all-versions all-compiling-behind)
+	+@$(call together,all-versions test-plugin-behind)
 
 all-versions:
 	+@$(call in_order,test-matrix test-oldest)
-
-all-compiling:
-	+@$(call in_order,test-plugin test-lint-dev)
 
 .PHONY: test-shipping all-packing all-comparing
 test-shipping:
@@ -92,7 +87,15 @@ all-comparing:
 
 # --- The parts ---
 
-.PHONY: test-unit test-queries test-dev test-lint-dev
+.PHONY: test-vet test-manifests test-unit test-queries test-dev
+test-vet:
+	@$(TIMED) $(GO) vet ./...
+	@dev/tools/timed.sh "$@ in dev" $(GO) -C dev vet $(DEV_QUICK)
+
+# The Go tests check the other generated files.
+test-manifests:
+	@$(TIMED) dev/tools/manifests.sh check
+
 # The quick tests of these packages keep promtool busy.
 QUERIES = ./alerts ./dashboards
 
@@ -106,9 +109,6 @@ test-queries:
 # These tests check other processes, so they need no race detector. They save screenshots in .cache/artefacts.
 test-dev:
 	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/.cache/artefacts $(TIMED) $(GO) -C dev $(TEST) -shuffle=on $(DEV_QUICK)
-
-test-lint-dev:
-	+@$(call in_order,lint-dev lint-rules-3 lint-workflows lint-python)
 
 .PHONY: test-faults test-chaos test-simulated test-soak test-waiting test-ha
 # go test prints the measured times only if it runs in the package's folder.
@@ -222,18 +222,13 @@ COMPAT = $(PLUGIN_ENV) $(TIMED) $(GO) -C dev/compat $(LONG) -timeout 20m -run '^
 test-compat: bin/apidiff ## Check that the API, commands, metrics and history of each release still work
 	@$(COMPAT)
 
-.PHONY: add-release
-add-release: bin/apidiff ## Record the checkout as the release VERSION, for test-compat
-	@[ '$(origin VERSION)' != file ] || { echo 'name the release: make add-release VERSION=v0.1.0'; exit 1; }
-	@$(COMPAT) -add '$(VERSION)'
+##@ Runs that CI does not make
 
 # Set GRAFANA_URL, GRAFANA_USER, GRAFANA_PASSWORD, LEADER_EXPORTER_URL and PROMETHEUS_URL. The Grafana server must be
 # able to reach the last two, and must have the plugin installed. The pictures are written to .cache/grafana.
 .PHONY: test-grafana
 test-grafana: ## Check the dashboards on the Grafana server at GRAFANA_URL, and take pictures of them
 	@$(GO) -C dev run ./testgrafana
-
-# --- Longer runs, which CI does not make ---
 
 # As in: make proof DSN=postgres://me@db.example/scratch PROOF_FLAGS=--handovers=100
 PROOF_FLAGS ?=

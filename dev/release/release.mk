@@ -21,6 +21,13 @@ VERSION_PACKAGE = github.com/prometheus/common/version
 RELEASE_LDFLAGS = -s -w -X $(VERSION_PACKAGE).Version=$(RELEASE_VERSION) \
 	-X $(VERSION_PACKAGE).Revision=$(RELEASE_REVISION)
 
+##@ Release
+
+.PHONY: add-release
+add-release: bin/apidiff ## Record the checkout as the release VERSION, for test-compat
+	@[ '$(origin VERSION)' != file ] || { echo 'name the release: make add-release VERSION=v0.1.0'; exit 1; }
+	@$(COMPAT) -add '$(VERSION)'
+
 # -buildvcs=false, because otherwise the binary also contains which tags the clone has.
 .PHONY: binaries
 binaries: ## Build leader-exporter for all platforms into dist/bin
