@@ -1,20 +1,32 @@
-# Runs the tests. Everything else is in the Makefile.
+# Runs what .ci/run does, side by side, and looks for known vulnerabilities.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 4 * * 1" # vulnerabilities become known without a commit
 
 permissions:
   contents: read
 
 jobs:
   test:
+    name: ${{ matrix.target }}
+    if: github.event_name != 'schedule'
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-long]
+        target:
+          - test
+          - lint
+          - test-faults-and-rules
+          - test-versions-and-plugin
+          - test-shipping
+          - test-pages
+          - test-episodes
+          - test-load
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # As root on Debian, make installs the other programs that the tests need. Some tests create namespaces, and
@@ -38,4 +50,34 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      # Each job compiles other packages, or with other flags, so each has its own cache. It has no restore-keys,
+      # because it would then grow with each update.
+      - id: go
+        run: echo "version=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
+      - uses: actions/cache@v5
+        with:
+          key: ${{ matrix.target }}-${{ steps.go.outputs.version }}-${{ hashFiles('**/go.sum', '**/package-lock.json') }}
+          path: |
+            /go/pkg/mod
+            ~/.cache/go-build
+            ~/.cache/golangci-lint
+            ~/.npm
+            bin
+      - if: startsWith(matrix.target, 'test-')
+        run: make setup
       - run: make ${{ matrix.target }}
+
+  govulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: go install golang.org/x/vuln/cmd/govulncheck@v1.10.0
+      # These two modules reach users.
+      - run: govulncheck ./...
+      - run: govulncheck -C grafana-plugin -tags arrow_json_stdlib ./pkg/...

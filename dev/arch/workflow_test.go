@@ -1,0 +1,33 @@
+package arch_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The workflow lists the stages of the long tests itself, so it would miss a new one.
+func TestWorkflowRunsWhatTheCIScriptRuns(t *testing.T) {
+	words := func(file, line string) (found []string) {
+		text, err := os.ReadFile(filepath.Join(root, file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(`(?m)^`+line+`$`).FindAllSubmatch(text, -1) {
+			found = append(found, strings.Fields(string(match[1]))...)
+		}
+		return found
+	}
+	want := words(".ci/run", `make (.*)`)
+	long := slices.Index(want, "test-long")
+	if long < 0 {
+		t.Fatalf(".ci/run makes only %v", want)
+	}
+	want = slices.Replace(want, long, long+1, words("dev/tests.mk", `LONG_STAGES = (.*)`)...)
+	if got := words(".github/workflows/ci.yml", ` +- ([\w-]+)`); !slices.Equal(got, want) {
+		t.Errorf("the workflow makes %v, want %v", got, want)
+	}
+}
