@@ -22,6 +22,9 @@ type watcher struct {
 // measureFreshness compares programs that look at the lock equally often: all once a second, and all every 15 seconds.
 // Each has a server of its own. They run at the same time, so that other load on the machine affects all of them.
 func measureFreshness(ctx context.Context, b *bench) (err error) {
+	if err := b.buildPostgresExporter(ctx); err != nil {
+		return err
+	}
 	beds := make(map[watcher]*testbed)
 	defer func() {
 		for bed := range maps.Values(beds) {
@@ -30,7 +33,9 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 	}()
 	wanted := []watcher{{"", 0}, {baseline, time.Second}, {released, time.Second}}
 	for _, every := range []time.Duration{time.Second, prometheusInterval} {
-		wanted = append(wanted, watcher{ours, every}, watcher{sqlExporter, every}, watcher{postgresExporter, every})
+		for _, name := range []string{ours, sqlExporter, postgresExporter, newerPostgresExporter} {
+			wanted = append(wanted, watcher{name, every})
+		}
 	}
 	for _, w := range wanted {
 		if beds[w], err = b.newTestbed(ctx, w.name, 0, w.every); err != nil {
@@ -69,9 +74,10 @@ func (b *bench) addCPU(cpu map[watcher]samples) error {
 		})
 	}
 	return cmp.Or(
-		add(time.Second, sqlExporter, 0.2), add(time.Second, postgresExporter, 0),
+		add(time.Second, sqlExporter, 0.2), add(time.Second, postgresExporter, 0), add(time.Second, newerPostgresExporter, 0),
 		add(time.Second, baseline, 0), add(time.Second, released, 1.05),
 		add(prometheusInterval, sqlExporter, 0), add(prometheusInterval, postgresExporter, 0),
+		add(prometheusInterval, newerPostgresExporter, 0),
 	)
 }
 
@@ -92,7 +98,7 @@ func (b *bench) cpuPerMinute(ctx context.Context, beds map[watcher]*testbed) (ma
 		}
 		for w, bed := range beds {
 			interval := prometheusInterval
-			if w.name == postgresExporter {
+			if w.name == postgresExporter || w.name == newerPostgresExporter {
 				interval = w.every
 			}
 			if bed.url == "" || second%int(interval/time.Second) != 0 {

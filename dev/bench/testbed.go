@@ -14,7 +14,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/plexsphere/leader-exporter/dev/pgexporter"
 	"github.com/plexsphere/leader-exporter/internal/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
@@ -22,12 +21,11 @@ import (
 )
 
 const (
-	ours             = "leader-exporter"
-	sqlExporter      = "sql_exporter"
-	postgresExporter = "postgres_exporter"
-	releaseCommit    = "b20a4c6"
-	releasePrefix    = "release "
-	released         = releasePrefix + releaseCommit
+	ours          = "leader-exporter"
+	sqlExporter   = "sql_exporter"
+	releaseCommit = "b20a4c6"
+	releasePrefix = "release "
+	released      = releasePrefix + releaseCommit
 )
 
 // lockQuery finds the leader, as you would write it for an exporter with custom queries.
@@ -189,17 +187,7 @@ func (b *bench) exporterCommand(bed *testbed, address string) (*exec.Cmd, error)
 		return exec.Command("prometheus-sql-exporter", "-config.file", file, "-web.listen-address", address),
 			os.WriteFile(file, []byte(text), 0o600)
 	}
-	file := filepath.Join(b.folder, "postgres_exporter.yml")
-	text := "leader:\n  query: |\n" + indented(lockQuery) + "\n  metrics:\n"
-	for _, label := range []string{"datname", "pid", "application_name", "client_addr"} {
-		text += "  - " + label + ": {usage: LABEL, description: Label of the leader.}\n"
-	}
-	text += "  - holders: {usage: GAUGE, description: Current leader.}\n"
-	cmd := exec.Command("prometheus-postgres-exporter", "--disable-default-metrics", pgexporter.NoSettings(),
-		"--no-collector.database",
-		"--no-collector.bgwriter", "--extend.query-path="+file, "--web.listen-address="+address)
-	cmd.Env = append(os.Environ(), "DATA_SOURCE_NAME="+dsn)
-	return cmd, os.WriteFile(file, []byte(text), 0o600)
+	return b.postgresExporterCommand(bed.name, dsn, address)
 }
 
 func indented(text string) string {

@@ -242,8 +242,8 @@ func TestLongOtherExportersShowTheLeader(t *testing.T) {
 				"-web.listen-address=")
 		},
 		"postgres_exporter.yml": func(t *testing.T, dsn string) string {
-			return start(t, "DATA_SOURCE_NAME="+dsn, "prometheus-postgres-exporter", "--disable-default-metrics",
-				pgexporter.NoSettings(), "--extend.query-path=postgres_exporter.yml", "--web.listen-address=")
+			return start(t, "DATA_SOURCE_NAME="+dsn, pgexporter.Debian, "--disable-default-metrics",
+				pgexporter.NoSettings(pgexporter.Debian), "--extend.query-path=postgres_exporter.yml", "--web.listen-address=")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
