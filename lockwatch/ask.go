@@ -27,6 +27,7 @@ type question struct {
 
 	isExact   bool // the answer itself shows an unlock, because sql tries the lock of the holder's term
 	wasActive bool // see [observation]
+	isBusy    bool // the answer would most likely lead to a reading, so a poll that can read need not ask
 
 	// The last answer. Its times come from the server's clock.
 	isGone        bool // once true, it stays, because only pg_locks shows who is next
@@ -35,6 +36,9 @@ type question struct {
 	serverNow     time.Time
 	lastStatement time.Time // zero if the role cannot see it
 }
+
+// busyAfter is how many polls in a row must see a new statement of a holder. A wrong guess costs one reading.
+const busyAfter = 3
 
 // questions returns one for each lock that has a holder to ask for. It also returns one for each database that only
 // AllDatabases includes, and that never had a holder, if another one has.
@@ -52,7 +56,7 @@ func (t *lockTracker) questions() (questions []question) {
 		case !lock.needsReading():
 			questions = append(questions, question{
 				id: id, sql: holderSQL(lock), isNew: lock.isNew(), isExact: o.canAsk, wasActive: o.wasActive,
-				lastStatement: o.lastStatement,
+				isBusy: lock.busyPolls >= busyAfter, lastStatement: o.lastStatement,
 			})
 		}
 	}

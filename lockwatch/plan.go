@@ -14,7 +14,7 @@ type situation struct {
 	backoff     time.Duration // how long to leave a server alone that refuses the watcher
 	canAsk      bool          // the connection has questions about known holders
 	isSearching bool          // only pg_locks can tell who leads one of the locks
-	isInDoubt   bool          // a holder lives, but has run a statement that can have released its lock
+	isInDoubt   bool          // a holder is busy, or has run a statement that can have released its lock
 	hasRead     bool          // the last poll read pg_locks
 }
 

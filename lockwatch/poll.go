@@ -55,7 +55,7 @@ func (w *Watcher) plan(hasRead bool) step {
 	s := situation{budget: w.budget, backoff: w.backoff.wait, hasRead: hasRead}
 	if w.conn != nil {
 		s.canAsk, s.isSearching = len(w.conn.questions) > 0, w.locks.isSearching(w.conn.questions)
-		s.isInDoubt = slices.ContainsFunc(w.conn.questions, func(q question) bool { return q.mayBeUnlocked })
+		s.isInDoubt = slices.ContainsFunc(w.conn.questions, func(q question) bool { return q.mayBeUnlocked || q.isBusy })
 	}
 	return plan(s, time.Now())
 }

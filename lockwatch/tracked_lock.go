@@ -41,6 +41,7 @@ type trackedLock struct {
 	releasedAt time.Time   // when a poll saw that the last term had ended; zero if unknown
 	wasHeld    bool        // there was a term, maybe before this Watcher started
 	isOptional bool        // only AllDatabases includes the database
+	busyPolls  int         // polls in a row that saw a new statement of a holder without a term
 	heartbeat  heartbeat
 	gaps       gapMeter
 	loss       loss
@@ -83,6 +84,9 @@ func (l *trackedLock) observe(o observation, resumed ...Term) (changes []Term) {
 	changes = l.updateTerm(&o, resumed)
 	if l.state.Known && len(changes) == 0 && o.activity.HasTerm && !l.previous.lastStatement.IsZero() {
 		l.heartbeat.measure(o.lastStatement.Sub(l.previous.lastStatement))
+	}
+	if l.busyPolls++; o.activity.HasTerm || o.lastStatement.Equal(l.previous.lastStatement) {
+		l.busyPolls = 0
 	}
 	verdict := l.verdict(o)
 	if !l.isUnused() {

@@ -156,6 +156,30 @@ func TestBusyHolderLeadsWhileTheBudgetDelaysReadings(t *testing.T) {
 	w.wantPoll("as soon as the budget allows it", false, true)
 }
 
+// The answer would only lead to the reading. A holder that sends a statement now and then causes no other reading.
+func TestBusyHolderIsReadWithoutAQuestion(t *testing.T) {
+	db := pgtest.Database(t)
+	conn := db.Connect(t)
+	send(t, conn, lockOwn)
+	w := watchOwn(t, db.DSN)
+	const (
+		sends = "x.xx.xxxxx..x."
+		asks  = "xxxxxxxx...xxx"
+		reads = "x.xx.xxxxxx.x."
+		asked = "SELECT concat(sum(generic_plans)) FROM pg_prepared_statements WHERE NOT from_sql"
+	)
+	for i := range sends {
+		if w.refill(); sends[i] == 'x' {
+			send(t, conn, "SELECT 2")
+		}
+		before := w.inSession(asked)
+		w.wantPoll(fmt.Sprint("poll ", i), true, reads[i] == 'x')
+		if hasAsked := w.inSession(asked) != before; hasAsked != (asks[i] == 'x') {
+			t.Errorf("poll %d: asked %v", i, hasAsked)
+		}
+	}
+}
+
 func TestHiddenUnlockShowsAtTheNextRegularReading(t *testing.T) {
 	db := pgtest.Database(t)
 	role, admin := db.Name+"_plain", db.Connect(t)
