@@ -55,15 +55,17 @@ const (
 )
 
 // Read returns a list for each server, in the order of the targets. It reads pg_locks once on each, however many
-// targets lead to it. The timeout applies to connecting, and again to reading. If it is 0, each has a default.
+// targets lead to it. The timeout applies to the wait for a turn, again to connecting, and again to reading. If it is
+// 0, each has a default.
 func Read(ctx context.Context, targets []config.Target, timeout time.Duration) []Server {
 	var working sync.WaitGroup
+	queue := logins{turns: make(map[address]chan struct{})}
 	chosen := readers{byServer: make(map[string]*session)}
 	sessions := make([]*session, len(targets))
 	for i, target := range targets {
 		s := &session{Target: target, index: i, timeout: timeout}
 		sessions[i] = s
-		working.Go(func() { s.err = s.open(ctx); chosen.offer(s) })
+		working.Go(func() { s.err = s.openInTurn(ctx, &queue, &chosen) })
 	}
 	working.Wait()
 	groups := byServer(sessions)

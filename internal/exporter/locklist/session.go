@@ -46,15 +46,34 @@ const (
 	serverSQL = `SELECT concat(pg_postmaster_start_time(), ' ', current_setting('port')) AS id`
 )
 
+// openInTurn opens the session and offers it as a reader. Its turn lasts until a spare connection is closed.
+func (s *session) openInTurn(ctx context.Context, queue *logins, chosen *readers) error {
+	waiting, cancel := s.withTimeout(ctx, lockwatch.DefaultPollTimeout)
+	defer cancel()
+	base, err := s.Source.Connector(waiting)()
+	if err != nil {
+		return withCause(waiting, err)
+	}
+	done := queue.await(waiting, address{base.Host, base.Port})
+	defer done()
+	defer chosen.offer(s)
+	return s.open(ctx, base.Config.Copy())
+}
+
+// withCause adds why ctx has ended, if it has.
+func withCause(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+	}
+	return err
+}
+
 // open connects, and asks where the connection leads.
-func (s *session) open(ctx context.Context) error {
+func (s *session) open(ctx context.Context, settings *pgconn.Config) error {
 	ctx, cancel := s.withTimeout(ctx, lockwatch.DefaultPollTimeout)
 	defer cancel()
-	if err := s.connect(ctx); err != nil {
-		if ctx.Err() != nil {
-			err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
-		}
-		return err
+	if err := s.connect(ctx, settings); err != nil {
+		return withCause(ctx, err)
 	}
 	found, err := query[facts](ctx, s, factsSQL)
 	if err != nil || len(found) != 1 {
@@ -89,12 +108,7 @@ func (s *session) withTimeout(ctx context.Context, standard time.Duration) (cont
 	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %v, see --poll.timeout", timeout))
 }
 
-func (s *session) connect(ctx context.Context) error {
-	base, err := s.Source.Connector(ctx)()
-	if err != nil {
-		return err
-	}
-	settings := base.Config.Copy()
+func (s *session) connect(ctx context.Context, settings *pgconn.Config) (err error) {
 	settings.RuntimeParams["application_name"] = cmp.Or(settings.RuntimeParams["application_name"], "leader-exporter")
 	pgconnect.LimitInput(settings, maxReceived, maxReceived)
 	pgconnect.ShareTimeout(ctx, settings)
