@@ -104,6 +104,8 @@ func (p gapPrinter) printTerm(t judgedTerm) {
 	length, _ := t.Length()
 	end, lasted := "unknown", length.Round(time.Millisecond).String()
 	switch {
+	case t.Ongoing && time.Since(t.LastSeen) > longestLag: // the exporter has lost its server
+		t.AtLeast = true
 	case t.Ongoing:
 		end = "ongoing"
 	case t.End != nil:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
@@ -66,5 +67,25 @@ func TestTableOfManyTermsIsAlignedAndCheap(t *testing.T) {
 	}
 	if perTerm := (after.TotalAlloc - before.TotalAlloc) / status.MaxTerms; perTerm > 5000 || len(out) > len(terms) {
 		t.Errorf("%d bytes allocated per term, and %d writes for %d terms", perTerm, len(out), len(terms))
+	}
+}
+
+// An exporter that has lost its server still calls the last term ongoing.
+func TestTermIsOngoingOnlyWhilePollsSeeIt(t *testing.T) {
+	for ago, want := range map[time.Duration]string{0: "Z ongoing 1m0s led", time.Hour: "Z unknown at least 1m0s led"} {
+		seen := time.Now().Add(-ago)
+		start := seen.Add(-time.Minute)
+		term := status.Term{
+			PID: 1, StartedAfter: new(start.Add(-time.Second)), Start: start, LastSeen: seen, Ongoing: true,
+			Gaps: &[]history.Gap{},
+		}
+		var out strings.Builder
+		_, err := console.PrintTerms(&out, "table", history.Query{Gaps: true},
+			func(history.Query) (status.TermsResponse, error) {
+				return status.TermsResponse{Terms: []status.Term{term}}, nil
+			})
+		if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("last seen %v ago: want %q, got %v and\n%s", ago, want, err, &out)
+		}
 	}
 }
