@@ -34,15 +34,13 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --init
-    env:
-      # The checkout belongs to another user than the one in the container.
-      GIT_CONFIG_COUNT: 1
-      GIT_CONFIG_KEY_0: safe.directory
-      GIT_CONFIG_VALUE_0: "*"
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # a test builds earlier releases
+      # The checkout belongs to another user than the one in the container. Tests clone it, and a clone does not pass
+      # on this setting from the environment.
+      - run: git config --system --add safe.directory '*'
       - uses: actions/setup-node@v6
         with:
           node-version: 24
