@@ -1,4 +1,4 @@
-# The tests. CI runs "make test" and "make test-long", which together run each kind of test once.
+# The tests. CI runs "make test", "make lint" and "make test-long", which together run each kind of check once.
 
 # Duration of "make chaos" and "make chaos-simulated". To repeat a run, set SEED to the value that it printed.
 SECONDS ?= 60
