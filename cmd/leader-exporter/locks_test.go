@@ -283,10 +283,10 @@ func TestLocksKeepsOneConnectionToEachServer(t *testing.T) {
 }
 
 func TestLocksNeedsFewConnectionsForManyTargets(t *testing.T) {
-	db := ownDatabase(t, map[string]string{"max_connections": "16"})
+	db := ownDatabase(t, map[string]string{"max_connections": "16", "post_auth_delay": "1"})
 	config := "targets:\n"
 	for i := range 20 { // each of these logins keeps its connection for a second
-		config += fmt.Sprintf("- {name: t%d, dsn: '%s&post_auth_delay=1', locks: [{key: %[1]d}]}\n", i, db.DSN)
+		config += fmt.Sprintf("- {name: t%d, dsn: '%s', locks: [{key: %[1]d}]}\n", i, db.DSN)
 	}
 	code, out, problem := command(t, "locks", "--poll.timeout=1h", "--config.file="+string(newTestFile(t, config)))
 	if code != exitOK {
