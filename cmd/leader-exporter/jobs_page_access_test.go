@@ -38,7 +38,7 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 	db := &pgtest.DB{Name: "app", DSN: server.DSN("app"), Server: server}
 	execIn(t, db, `CREATE ROLE monitor LOGIN CONNECTION LIMIT 1; REVOKE CONNECT ON DATABASE app FROM PUBLIC;
 		CREATE SCHEMA billing; SET search_path = billing; `+shownJobsSQL)
-	e := startExporter(t, "--config.file="+string(newTestFile(t, fmt.Sprintf(
+	e := startExporter(t, quickJobs, "--config.file="+string(newTestFile(t, fmt.Sprintf(
 		`targets: [{name: a, dsn: %q, locks: [{election: "", databases: [app]}]}]`,
 		strings.Replace(server.DSN("postgres"), "postgres@", "monitor@", 1)))))
 	e.awaitMetrics(t, []string{`leader_lock_up{target="a"} 1`})

@@ -23,7 +23,7 @@ func TestExporterFindsTheJobsWhereALeaderIsOrWas(t *testing.T) {
 	execIn(t, copied, failingJobSQL)
 	file := "--config.file=" + string(newTestFile(t, fmt.Sprintf(
 		`targets: [{name: a, dsn: %q, locks: [{election: "", databases: ["*"]}]}]`, server.DSN("postgres"))))
-	e := startExporter(t, file)
+	e := startExporter(t, quickJobs, file)
 	leader := shop.Connect(t)
 	if _, err := leader.Exec(t.Context(), "SELECT pg_advisory_lock(1886156915, 1)"); err != nil {
 		t.Fatal(err)

@@ -23,13 +23,17 @@ type exporter struct {
 
 var listening = regexp.MustCompile(`address=(127\.0\.0\.1:\d+)`)
 
+// quickJobs is for a test that awaits several readings of the jobs, which are many poll intervals apart.
+const quickJobs = "--poll.interval=20ms"
+
 // startExporter runs serve on a free port until the test ends. Set the database in the environment or with a flag.
 func startExporter(t *testing.T, flags ...string) *exporter {
 	t.Helper()
 	return startExporterUntil(t, context.Background(), flags...)
 }
 
-// startExporterUntil is startExporter, but also stops when ctx ends.
+// startExporterUntil is startExporter, but also stops when ctx ends. What a poll saw expires after three intervals, so
+// a shorter interval would let a busy machine make the target look down.
 func startExporterUntil(t *testing.T, ctx context.Context, flags ...string) *exporter {
 	t.Helper()
 	e := &exporter{log: &syncbuf.Buffer{}}
@@ -38,7 +42,7 @@ func startExporterUntil(t *testing.T, ctx context.Context, flags ...string) *exp
 	go func() {
 		defer close(done)
 		if code := run(ctx, append([]string{
-			"--web.listen-address=127.0.0.1:0", "--poll.interval=20ms", "--poll.max-duty-cycle=1", "--log.level=debug",
+			"--web.listen-address=127.0.0.1:0", "--poll.interval=200ms", "--poll.max-duty-cycle=1", "--log.level=debug",
 		}, flags...), io.Discard, e.log); code != exitOK {
 			t.Errorf("exit code %d:\n%s", code, e.log)
 		}

@@ -40,7 +40,7 @@ func TestStatusPageShowsJobs(t *testing.T) {
 	storeJobs(t, db)
 	elector, _ := startReplica(t, db, "api-7d9f-x2x")
 	pgtest.Eventually(t, patience, "the replica leads", func() (bool, string) { return elector.IsLeader(), "" })
-	e := startExporter(t, "--poll.interval=500ms", "--history.path="+agedHistory(t, db.Connect(t)),
+	e := startExporter(t, "--history.path="+agedHistory(t, db.Connect(t)),
 		"--config.file="+newFile(t, fmt.Sprintf(`targets: [{name: prod, dsn: '%s'}]`, db.DSN)))
 	b := startBrowser(t)
 	b.open(t, e.url+"/")

@@ -34,11 +34,12 @@ func startExporter(t *testing.T, flags ...string) *exporter {
 	return startExporterUntil(t, t.Context(), flags...)
 }
 
-// startExporterUntil runs it until ctx or the test ends.
+// startExporterUntil runs it until ctx or the test ends. What a poll saw expires after three intervals, so a shorter
+// interval would let a busy machine put unknown time into a term.
 func startExporterUntil(t *testing.T, ctx context.Context, flags ...string) *exporter {
 	t.Helper()
 	p := rig.Serve(t, exec.Command(rig.Commands(t)+"/leader-exporter",
-		append([]string{"--poll.interval=20ms", "--poll.max-duty-cycle=1"}, flags...)...))
+		append([]string{"--poll.interval=500ms", "--poll.max-duty-cycle=1"}, flags...)...))
 	context.AfterFunc(ctx, p.Stop)
 	return &exporter{"http://" + p.Address, p.Log}
 }

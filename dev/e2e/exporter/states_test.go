@@ -109,7 +109,7 @@ func TestStatusPageInEachState(t *testing.T) {
 	dsn := strings.Replace(db.DSN, "postgres@", "leader_exporter@", 1)
 	// With faster polls, a pause of a busy machine would count as unknown time and cut the gap in two.
 	history := "--history.path=" + agedHistory(t, admin)
-	e := startExporter(t, "--poll.interval=500ms", history, "--config.file="+newFile(t, fmt.Sprintf(
+	e := startExporter(t, history, "--config.file="+newFile(t, fmt.Sprintf(
 		`targets: [{name: prod, dsn: '%s', locks: [
 			{name: background-leader, key: plxs/1, expected_application_names: [shop-api]}]}]`, dsn)))
 	b := startBrowser(t)
@@ -165,7 +165,7 @@ func TestStatusPageOfAPlainRole(t *testing.T) {
 	}
 	t.Setenv("LEADER_EXPORTER_DSN", strings.Replace(db.DSN, "postgres@", role+"@", 1))
 	hold(t, db.DSN+"&application_name=report")
-	e := startExporter(t, "--poll.interval=500ms")
+	e := startExporter(t)
 	e.awaitBody(t, "/api/v1/locks", "report")
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
