@@ -87,6 +87,31 @@ func TestWorkLeavesTheConnectionThatRecordsHaveLeft(t *testing.T) {
 	})
 }
 
+// S9: Work also leaves that connection if the records arrive while it logs in. It runs if they leave another one.
+func TestWorkSeesRecordsThatArriveDuringItsLogin(t *testing.T) {
+	records := []string{"a", "b", "c"}
+	for early := range records {
+		for _, size := range []int32{4, 5} {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, size)
+				r.enter(record, records[:early]...)
+				r.client.Delay(200 * time.Millisecond)
+				r.enter(room.Work, "work")
+				r.client.Delay(0)
+				r.enter(record, records[early:]...)
+				r.wantWithin(0, records...)
+				if size == 4 {
+					if r.wantWithin(time.Minute); r.request(0) > time.Second {
+						t.Errorf("%d records before the work: a request gets no connection", early)
+					}
+					r.leaves["a"]()
+				}
+				r.want("work")
+			})
+		}
+	}
+}
+
 // S9: Records that take turns on an idle pool do not keep asking it.
 func TestRecordsDoNotSpin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
