@@ -78,7 +78,7 @@ func prove(ctx context.Context, dsn string, commits []string, p plan, stdout, pr
 	for _, commit := range commits {
 		switch mixed, err := buildRelease(ctx, commit, folder); {
 		case errors.Is(err, build.ErrNoCommit):
-			notes += fmt.Sprintf("\nThe row with release %s is left out: %v.\n", commit, build.ErrNoCommit)
+			notes += fmt.Sprintf("\nThe row with %s is left out: %v.\n", releaseName(commit), build.ErrNoCommit)
 		case err != nil:
 			return err
 		default:

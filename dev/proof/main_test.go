@@ -25,7 +25,7 @@ func TestProofComparesAllWaysAndLeavesNothingBehind(t *testing.T) {
 			t.Errorf("no line for %s in\n%s", w.name, &stdout)
 		}
 	}
-	if got := stdout.String(); !strings.Contains(got, "release absent is left out") || strings.Contains(got, "in turns") {
+	if got := stdout.String(); !strings.Contains(got, "commit absent is left out") || strings.Contains(got, "in turns") {
 		t.Errorf("want a note instead of a line for the release in\n%s", got)
 	}
 	var left int
@@ -68,5 +68,13 @@ func TestTableShowsSharesAndMedians(t *testing.T) {
 	}})
 	if want := "| a lock loop | 1 of 3 | 33 % | 2.0 s |\n"; !slices.Contains(strings.SplitAfter(got, "\n"), want) {
 		t.Errorf("%s\nwant the line\n%s", got, want)
+	}
+}
+
+func TestReleasesHaveTheNumbersOfTheManual(t *testing.T) {
+	for commit, want := range map[string]string{"1969adb": "release 2", "b20a4c6": "release 6"} {
+		if got := releaseName(commit); got != want {
+			t.Errorf("%s is %q, want %q", commit, got, want)
+		}
 	}
 }

@@ -10,12 +10,22 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
 
 // releases returns the commits of the releases that have the guard, the latest first.
 func releases() []string { return []string{"b20a4c6", "a23ae78", "d6e2bae", "5bc919b", "1969adb"} }
+
+// releaseName returns the name that the manual has for a commit.
+func releaseName(commit string) string {
+	const withoutGuard = 1 // the first release
+	if i := slices.Index(releases(), commit); i >= 0 {
+		return fmt.Sprintf("release %d", withoutGuard+len(releases())-i)
+	}
+	return "commit " + commit
+}
 
 //go:embed replica/main.go
 var replicaSource []byte
@@ -35,7 +45,7 @@ func buildRelease(ctx context.Context, commit, parent string) (way, error) {
 		return way{}, err
 	}
 	return way{
-		name: "`leader.BeginFunc`, in turns with release " + commit, isGuarded: true,
+		name: "`leader.BeginFunc`, in turns with " + releaseName(commit), isGuarded: true,
 		campaign: func(ctx context.Context, r *replica) error { return elect(ctx, r, guarded) },
 		rival:    func(ctx context.Context, r *replica) error { return runProcess(ctx, r, program) },
 	}, nil
