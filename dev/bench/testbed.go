@@ -23,7 +23,7 @@ import (
 const (
 	ours          = "leader-exporter"
 	sqlExporter   = "sql_exporter"
-	releaseCommit = "b20a4c6"
+	releaseCommit = "151add3"
 	releasePrefix = "release "
 	released      = releasePrefix + releaseCommit
 )

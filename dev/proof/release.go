@@ -16,7 +16,9 @@ import (
 )
 
 // releases returns the commits of the releases that have the guard, the latest first.
-func releases() []string { return []string{"b20a4c6", "a23ae78", "d6e2bae", "5bc919b", "1969adb"} }
+func releases() []string {
+	return []string{"151add3", "b20a4c6", "a23ae78", "d6e2bae", "5bc919b", "1969adb"}
+}
 
 // releaseName returns the name that the manual has for a commit.
 func releaseName(commit string) string {
