@@ -24,6 +24,8 @@
 // A deployment can have several elections. The label election has their names, both on the replicas' metrics and on the
 // exporter's. It is absent for the default election.
 //
+// The gauge is a number to add up. One series can be the sum of several processes, so no rule compares it with == 1.
+//
 // # Waits
 //
 // A page waits longer than a healthy handover can look like a fault. A new leader takes over within 5 check intervals,
@@ -76,6 +78,6 @@
 //     BackgroundLoopFailing.
 //   - The rules count the replicas that claim to lead, but do not compare them with the lock holder. They miss a single
 //     replica that claims to lead while another one holds the lock.
-//   - The rules tell replicas apart by the label instance.
+//   - The rules tell replicas apart by the label instance, and take the highest of an instance's series.
 //   - The rules forget a deployment six hours after the last scrape of its replicas and exporter.
 package alerts

@@ -35,11 +35,15 @@ func equivalentMutants() map[string]map[string]string {
 
 			"range 21, 2m10s, becomes 65000ms": "the holders count for the rest of the range, which is less than the wait",
 		}, 2, 3, 4, 6, 7, 8, 13, 14),
-		"BackgroundLeaderPhantom": withLocks(map[string]string{}, 2, 3),
+		"BackgroundLeaderMultiple": {"comparison 2, <, becomes <=": "the line above has taken equal values"},
+		"BackgroundLeaderPhantom":  withLocks(map[string]string{}, 2, 3),
 		"BackgroundLeaderGap": withLocks(map[string]string{
 			"range 2, 12m, becomes 360000ms": vanished,
 			"range 3, 12m, becomes 360000ms": vanished,
 		}, 1, 2),
+		"BackgroundLeaderSlowScrapes": {
+			"comparison 2, >=, becomes ==": "the range has a seventh step only if an evaluation falls exactly on one",
+		},
 		"BackgroundLeaderFlapping": withLocks(map[string]string{"comparison 1, >, becomes >=": fraction}, 1, 2),
 	}
 }

@@ -3,21 +3,24 @@ package alerts
 // twoScrapes contains two scrapes, even if they are slow.
 const twoScrapes formula = "max(2 S, S + 3 T)"
 
-// lastingClaims counts the replicas that have all claimed to lead at one moment, and ever since. The last value of a
-// replica that is gone does not count together with that of its successor.
+// lastingClaims adds up the claims to lead that all stood at one moment, and ever since. The last value of a replica
+// that is gone does not count together with that of its successor. One series can be the sum of several processes.
 func lastingClaims() string {
 	window := twoScrapes.text()
-	return `count by (deployment, election) (max by (deployment, election, instance) (
-		  min_over_time(plexsphere_background_leader[` + window + `]) == 1
-		  and last_over_time(plexsphere_background_leader[` + window + `] offset ` + window + `) == 1
-		))`
+	since := `min_over_time(plexsphere_background_leader[` + window + `])`
+	then := `last_over_time(plexsphere_background_leader[` + window + `] offset ` + window + `)`
+	return `sum by (deployment, election) (max by (deployment, election, instance) (
+		  # The smaller of the two values.
+		  ` + since + ` <= ` + then + `
+		  or ` + then + ` < ` + since + `
+		) >= 1)`
 }
 
 func multiple() alert {
 	return alert{
 		name:     "BackgroundLeaderMultiple",
 		severity: critical,
-		comment:  "Several replicas claimed to lead $window ago, and in every scrape since.",
+		comment:  "The sum of the gauge is 2 or more: the same replicas claimed to lead $window ago, and ever since.",
 		expr: lastingClaims() + ` > 1
 			# Not if no term has lasted ` + survival.text() + `: then the scrapes have met different terms of leaders that crash.
 			unless max by (deployment, election) (
@@ -40,7 +43,7 @@ func phantom() alert {
 		comment: "A replica claims to lead, but the exporter sees a free lock. The wait outlasts the last sample of a " +
 			"dead leader.",
 		expr: `
-			max by (deployment, election) (last_over_time(plexsphere_background_leader[$recent])) == 1
+			max by (deployment, election) (last_over_time(plexsphere_background_leader[$recent])) >= 1
 			and max by (deployment, election) (last_over_time(leader_lock_held{lock="background-leader"}[$recent])) == 0
 			# Not if somebody has taken the lock between two scrapes.
 			unless on (deployment, election)
@@ -82,7 +85,7 @@ func electionAlerts() []alert {
 				count by (deployment, election) (max by (deployment, election, instance) (
 				  rate(plexsphere_background_leader_failed_attempts_total[$window]) * $seconds(CI) > 0.5
 				))
-				and on (deployment, election) last_over_time(plexsphere_background_leader[$recent]) == 1`,
+				and on (deployment, election) last_over_time(plexsphere_background_leader[$recent]) >= 1`,
 			window:  minutes,
 			wait:    minutes,
 			summary: "Standby replicas of $election cannot get the leader lock.",

@@ -40,7 +40,7 @@ const unled = `
 	)
 	# Not if a replica claims to lead in its latest scrape.
 	unless on (deployment, election)
-	  (plexsphere_background_leader == 1 and time() - timestamp(plexsphere_background_leader) < $seconds(S + T))
+	  (plexsphere_background_leader >= 1 and time() - timestamp(plexsphere_background_leader) < $seconds(S + T))
 	# Not if the exporter sees a leader and two new terms: scrapes can miss the leaders of a rollout.
 	unless on (deployment, election) (
 	  ` + terms + ` - ` + terms + ` offset $recent > 1
@@ -84,12 +84,12 @@ func crashing() string {
 		  max_over_time((
 		    plexsphere_background_leader_term_end_timestamp_seconds{ago="0"}
 		    - plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
-		    and ignoring (ago) plexsphere_background_leader == 1
+		    and ignoring (ago) plexsphere_background_leader >= 1
 		  )[$window:$step])
 		  or max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[$window])
 		  # A leader that is too new for those samples counts as 0 seconds. So do three terms that no scrape has met.
 		  or 0 * plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
-		    and ignoring (ago) plexsphere_background_leader == 1
+		    and ignoring (ago) plexsphere_background_leader >= 1
 		  or 0 * leader_lock_led{lock="background-leader"} and delta(` + terms + `[$(max(180 CI, 15 S))]) > 2.5
 		) < ` + survival.seconds() + `) - 1
 		# Only if the deployment is not new. Not if one process keeps regaining the lock: it has not crashed.

@@ -251,8 +251,8 @@ func mutations() []mutation {
 	}
 	return []mutation{
 		{
-			"comparison", regexp.MustCompile(`(?m)(?:^|\s)(==|>|<)(?:\s|$)`),
-			other(map[string][]string{"==": {"!="}, ">": {">=", "<"}, "<": {"<=", ">"}}),
+			"comparison", regexp.MustCompile(`(?m)(?:^|\s)(==|>=?|<=?)(?:\s|$)`),
+			other(map[string][]string{"==": {"!="}, ">": {">=", "<"}, "<": {"<=", ">"}, ">=": {">", "=="}, "<=": {"<", ">="}}),
 		},
 		{"operator", regexp.MustCompile(`(?m)\s(unless|and|or|-|\+|\*)\s`), other(map[string][]string{
 			"unless": {"and"}, "and": {"unless", "or"}, "or": {"and", "unless"}, "-": {"+"}, "+": {"-"}, "*": {"+"},

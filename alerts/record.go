@@ -27,7 +27,7 @@ func records() []record {
 		{
 			objective, "1 while exactly one replica leads, else 0. It misses gaps and overlaps of less than $recent.", `
 			(
-			  max by (deployment, election) (max_over_time(plexsphere_background_leader[$recent])) == 1
+			  group by (deployment, election) (max_over_time(plexsphere_background_leader[$recent]) >= 1)
 			  unless ` + strings.ReplaceAll(lastingClaims(), "\n", "\n  ") + ` > 1
 			  or 0 * max by (deployment, election) (
 			    last_over_time(plexsphere_background_leader[$recent])

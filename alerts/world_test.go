@@ -35,6 +35,10 @@ type replica struct {
 	lockless bool // its terms have no lock on the server that the exporter watches
 }
 
+func (r replica) leads(now int) bool {
+	return slices.ContainsFunc(r.terms, func(s span) bool { return s.has(now) })
+}
+
 // world is what happens in one deployment, second by second. It models the metrics of replicas and exporter, and how
 // Prometheus scrapes them. The tests in dev/e2e/scenarios run the real programs, but cannot wait for minutes.
 type world struct {
@@ -52,6 +56,7 @@ type world struct {
 	failedScrapes      span               // of all targets
 	readings           func(now int) bool // whether the exporter's reading is valid; nil means always
 	noMarkers          bool               // the samples arrive without staleness markers
+	isSummed           bool               // replicas of one instance are workers, whose port serves only their sum
 	ofReplica, ofLock  func(now int, export exportFunc)
 	ofEach             func(r replica, now int, export exportFunc) // ofReplica is only for the replica a
 	scrape, scrapeLock int                                         // the intervals of the two jobs
@@ -106,8 +111,16 @@ func (w *world) exportReplica(instance string, now int, export exportFunc) {
 	if i < 0 || w.replicasAre == unscraped {
 		return
 	}
+	if w.isSummed {
+		sum := 0
+		for _, worker := range w.replicas {
+			sum += one(worker.instance == instance && worker.leads(now))
+		}
+		export(gauge, "", sum)
+		return
+	}
 	r := w.replicas[i]
-	export(gauge, "", one(slices.ContainsFunc(r.terms, func(s span) bool { return s.has(now) })))
+	export(gauge, "", one(r.leads(now)))
 	if w.ofReplica != nil && instance == "a" {
 		w.ofReplica(now, export)
 	}

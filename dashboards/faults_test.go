@@ -70,6 +70,26 @@ func TestPanelsInUnusualStates(t *testing.T) {
 	})
 }
 
+func TestPanelsAddUpTheSumOfOnePort(t *testing.T) {
+	t.Parallel()
+	const problems, due = "deployment.json: Problems: ", "plexsphere_background_loop_due_timestamp_seconds"
+	lost := func(metric, values string) series {
+		return series{metric + `{deployment="demo",datname="unused",lock="background-leader"}`, values}
+	}
+	runScenarios(t, scenario{
+		name: "two leaders",
+		input: []series{
+			claim("a", "2x60"), claim("b", "0x60"), {due + `{deployment="demo",instance="a",loop="mail"}`, "0x60"},
+			lockSeries("leader_lock_led", "1x60"), lost("leader_lock_led", "0x60"), lost("leader_lock_led_seconds_total", "9x60"),
+		},
+		want: map[string][]sample{
+			replicasSay: ofDemo(2), replicasLine: ofDemo(2), "deployment.json: Standbys: A": total(1),
+			"deployment.json: Leader: C": {{`{instance="a"}`, 2}}, "deployment.json: Leaders over time: H": ofDemo(2),
+			problems + "B": nil, problems + "C": ofDemo(0), problems + "F": nil, problems + "L": ofDemo(1, `loop="mail"`),
+		},
+	})
+}
+
 // The outage lasts from minute 51 to 54, so no step falls into it.
 func TestTimelinesShowAnOutageBetweenTwoSteps(t *testing.T) {
 	t.Parallel()

@@ -91,3 +91,45 @@ tests:
           - {labels: '{deployment="failed-scrape"}', value: 23} # from 2m15s until the claim ends
           - {labels: '{deployment="exporter-sees-terms"}', value: 8} # from 6m15s
           - {labels: '{deployment="replica-sees-terms"}', value: 8}
+  - name: one port serves the sum of its workers
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="two", instance="a"}', values: '1x1 2x6'}
+      - {series: 'plexsphere_background_leader{deployment="two-ports", instance="a"}', values: '1x8'}
+      - {series: 'plexsphere_background_leader{deployment="two-ports", instance="b"}', values: '0x1 1x6'}
+      - {series: 'plexsphere_background_leader{deployment="rising", instance="a"}', values: '1x8'}
+      - {series: 'plexsphere_background_leader{deployment="rising", instance="b"}', values: '1 stale 2 stale 2x4'}
+      - {series: 'plexsphere_background_leader{deployment="falling", instance="a"}', values: '3x3 2 1x3'}
+      - {series: 'plexsphere_background_leader{deployment="scraped-twice", instance="a", job="api"}', values: '2x8'}
+      - {series: 'plexsphere_background_leader{deployment="scraped-twice", instance="a", job="pods"}', values: '2x8'}
+      - {series: 'plexsphere_background_leader{deployment="exits", instance="a"}', values: '1x3 2 stale'}
+      # Neither value is a claim.
+      - {series: 'plexsphere_background_leader{deployment="negative", instance="a"}', values: '2x8'}
+      - {series: 'plexsphere_background_leader{deployment="negative", instance="b"}', values: '-1x8'}
+      - {series: 'plexsphere_background_leader{deployment="fraction", instance="a"}', values: '1x8'}
+      - {series: 'plexsphere_background_leader{deployment="fraction", instance="b"}', values: '0.5x8'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (count_over_time(ALERTS{alertname="BackgroundLeaderMultiple", alertstate="firing"}[1d]))
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{deployment="two"}', value: 16} # from 4m15s
+          - {labels: '{deployment="two-ports"}', value: 16}
+          - {labels: '{deployment="rising"}', value: 24} # from 2m15s
+          - {labels: '{deployment="falling"}', value: 11} # until 5m
+          - {labels: '{deployment="scraped-twice"}', value: 24}
+          - {labels: '{deployment="negative"}', value: 24}
+  - name: the text adds up the ports
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a", job="api"}', values: '2x3'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a", job="pods"}', values: '2x3'}
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="b"}', values: '1x3'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BackgroundLeaderMultiple
+        exp_alerts:
+          - exp_labels: {severity: critical, deployment: prod}
+            exp_annotations:
+              summary: Several replicas lead the background work of deployment prod.
+              description: For at least 2m, 3 replicas of deployment prod have claimed to lead at the same time. Background work may run twice.
+              runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md

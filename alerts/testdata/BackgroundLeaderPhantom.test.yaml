@@ -67,3 +67,12 @@ tests:
           - {labels: '{deployment="replica-vanishes"}', value: 7}
           - {labels: '{deployment="exporter-vanishes"}', value: 7}
           - {labels: '{deployment="short-terms"}', value: 2}
+  - name: one port serves a sum of 2
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '2x3'}
+      - {series: 'leader_lock_held{deployment="prod", lock="background-leader"}', values: '0x3'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderPhantom", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

@@ -56,3 +56,12 @@ tests:
       - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderStandbyFailing", alertstate="firing"})
         eval_time: 16m
         exp_samples: [{labels: '{deployment="prod", election="mail"}', value: 1}]
+  - name: one port serves a sum of 2
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '2x10'}
+      - {series: 'plexsphere_background_leader_failed_attempts_total{deployment="prod", instance="b"}', values: '0+12x10'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderStandbyFailing", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]

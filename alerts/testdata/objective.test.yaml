@@ -102,3 +102,14 @@ tests:
         exp_samples:
           - {labels: '{deployment="prod"}', value: 3} # minutes
           - {labels: '{deployment="healthy"}', value: 0}
+  - name: one port serves the sum of its workers
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="short-overlap", instance="a"}', values: '1x2 2 1x2'}
+      - {series: 'plexsphere_background_leader{deployment="two", instance="a"}', values: '1 2x5'}
+    promql_expr_test:
+      - expr: sum_over_time(background_leader:exactly_one:bool[1h])
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{deployment="short-overlap"}', value: 7} # all minutes
+          - {labels: '{deployment="two"}', value: 3}

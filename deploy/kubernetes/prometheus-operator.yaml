@@ -82,7 +82,7 @@ spec:
             )
             # Not if a replica claims to lead in its latest scrape.
             unless on (deployment, election)
-              (plexsphere_background_leader == 1 and time() - timestamp(plexsphere_background_leader) < 40)
+              (plexsphere_background_leader >= 1 and time() - timestamp(plexsphere_background_leader) < 40)
             # Not if the exporter sees a leader and two new terms: scrapes can miss the leaders of a rollout.
             unless on (deployment, election) (
               leader_lock_terms_total{lock="background-leader"} - leader_lock_terms_total{lock="background-leader"} offset 1m10s > 1
@@ -95,12 +95,12 @@ spec:
                 max_over_time((
                   plexsphere_background_leader_term_end_timestamp_seconds{ago="0"}
                   - plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
-                  and ignoring (ago) plexsphere_background_leader == 1
+                  and ignoring (ago) plexsphere_background_leader >= 1
                 )[4m:8s])
                 or max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[4m])
                 # A leader that is too new for those samples counts as 0 seconds. So do three terms that no scrape has met.
                 or 0 * plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
-                  and ignoring (ago) plexsphere_background_leader == 1
+                  and ignoring (ago) plexsphere_background_leader >= 1
                 or 0 * leader_lock_led{lock="background-leader"} and delta(leader_lock_terms_total{lock="background-leader"}[15m]) > 2.5
               ) < 60) - 1
               # Only if the deployment is not new. Not if one process keeps regaining the lock: it has not crashed.
@@ -154,10 +154,11 @@ spec:
           summary: Several replicas lead the background work of deployment {{ or $labels.deployment
             `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
         expr: |
-          count by (deployment, election) (max by (deployment, election, instance) (
-            min_over_time(plexsphere_background_leader[1m]) == 1
-            and last_over_time(plexsphere_background_leader[1m] offset 1m) == 1
-          )) > 1
+          sum by (deployment, election) (max by (deployment, election, instance) (
+            # The smaller of the two values.
+            min_over_time(plexsphere_background_leader[1m]) <= last_over_time(plexsphere_background_leader[1m] offset 1m)
+            or last_over_time(plexsphere_background_leader[1m] offset 1m) < min_over_time(plexsphere_background_leader[1m])
+          ) >= 1) > 1
           # Not if no term has lasted 1m: then the scrapes have met different terms of leaders that crash.
           unless max by (deployment, election) (
             max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[1m])
@@ -183,7 +184,7 @@ spec:
             with $labels.election }}, election {{ . }}{{ end }} claims to lead without
             the lock.
         expr: |
-          max by (deployment, election) (last_over_time(plexsphere_background_leader[1m10s])) == 1
+          max by (deployment, election) (last_over_time(plexsphere_background_leader[1m10s])) >= 1
           and max by (deployment, election) (last_over_time(leader_lock_held{lock="background-leader"}[1m10s])) == 0
           # Not if somebody has taken the lock between two scrapes.
           unless on (deployment, election)
@@ -324,7 +325,7 @@ spec:
           count by (deployment, election) (max by (deployment, election, instance) (
             rate(plexsphere_background_leader_failed_attempts_total[5m]) * 5 > 0.5
           ))
-          and on (deployment, election) last_over_time(plexsphere_background_leader[1m10s]) == 1
+          and on (deployment, election) last_over_time(plexsphere_background_leader[1m10s]) >= 1
         for: 5m
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -688,11 +689,12 @@ spec:
       rules:
       - expr: |
           (
-            max by (deployment, election) (max_over_time(plexsphere_background_leader[1m10s])) == 1
-            unless count by (deployment, election) (max by (deployment, election, instance) (
-              min_over_time(plexsphere_background_leader[1m]) == 1
-              and last_over_time(plexsphere_background_leader[1m] offset 1m) == 1
-            )) > 1
+            group by (deployment, election) (max_over_time(plexsphere_background_leader[1m10s]) >= 1)
+            unless sum by (deployment, election) (max by (deployment, election, instance) (
+              # The smaller of the two values.
+              min_over_time(plexsphere_background_leader[1m]) <= last_over_time(plexsphere_background_leader[1m] offset 1m)
+              or last_over_time(plexsphere_background_leader[1m] offset 1m) < min_over_time(plexsphere_background_leader[1m])
+            ) >= 1) > 1
             or 0 * max by (deployment, election) (
               last_over_time(plexsphere_background_leader[1m10s])
               or ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}

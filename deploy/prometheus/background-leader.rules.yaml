@@ -41,7 +41,7 @@ groups:
             )
             # Not if a replica claims to lead in its latest scrape.
             unless on (deployment, election)
-              (plexsphere_background_leader == 1 and time() - timestamp(plexsphere_background_leader) < 70)
+              (plexsphere_background_leader >= 1 and time() - timestamp(plexsphere_background_leader) < 70)
             # Not if the exporter sees a leader and two new terms: scrapes can miss the leaders of a rollout.
             unless on (deployment, election) (
               leader_lock_terms_total{lock="background-leader"} - leader_lock_terms_total{lock="background-leader"} offset 2m10s > 1
@@ -54,12 +54,12 @@ groups:
                 max_over_time((
                   plexsphere_background_leader_term_end_timestamp_seconds{ago="0"}
                   - plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
-                  and ignoring (ago) plexsphere_background_leader == 1
+                  and ignoring (ago) plexsphere_background_leader >= 1
                 )[4m:15s])
                 or max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[4m])
                 # A leader that is too new for those samples counts as 0 seconds. So do three terms that no scrape has met.
                 or 0 * plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
-                  and ignoring (ago) plexsphere_background_leader == 1
+                  and ignoring (ago) plexsphere_background_leader >= 1
                 or 0 * leader_lock_led{lock="background-leader"} and delta(leader_lock_terms_total{lock="background-leader"}[15m]) > 2.5
               ) < 60) - 1
               # Only if the deployment is not new. Not if one process keeps regaining the lock: it has not crashed.
@@ -113,13 +113,14 @@ groups:
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q} == 0 unless on (target) (leader_lock_terms_total{deployment=%[1]q} unless on (target) leader_lock_terms_total{deployment=%[1]q%[2]s}))` (or $labels.deployment "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
-      # Several replicas claimed to lead 2m ago, and in every scrape since.
+      # The sum of the gauge is 2 or more: the same replicas claimed to lead 2m ago, and ever since.
       - alert: BackgroundLeaderMultiple
         expr: |
-          count by (deployment, election) (max by (deployment, election, instance) (
-            min_over_time(plexsphere_background_leader[2m]) == 1
-            and last_over_time(plexsphere_background_leader[2m] offset 2m) == 1
-          )) > 1
+          sum by (deployment, election) (max by (deployment, election, instance) (
+            # The smaller of the two values.
+            min_over_time(plexsphere_background_leader[2m]) <= last_over_time(plexsphere_background_leader[2m] offset 2m)
+            or last_over_time(plexsphere_background_leader[2m] offset 2m) < min_over_time(plexsphere_background_leader[2m])
+          ) >= 1) > 1
           # Not if no term has lasted 1m: then the scrapes have met different terms of leaders that crash.
           unless max by (deployment, election) (
             max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[2m])
@@ -139,7 +140,7 @@ groups:
       # A replica claims to lead, but the exporter sees a free lock. The wait outlasts the last sample of a dead leader.
       - alert: BackgroundLeaderPhantom
         expr: |
-          max by (deployment, election) (last_over_time(plexsphere_background_leader[2m10s])) == 1
+          max by (deployment, election) (last_over_time(plexsphere_background_leader[2m10s])) >= 1
           and max by (deployment, election) (last_over_time(leader_lock_held{lock="background-leader"}[2m10s])) == 0
           # Not if somebody has taken the lock between two scrapes.
           unless on (deployment, election)
@@ -242,7 +243,7 @@ groups:
           count by (deployment, election) (max by (deployment, election, instance) (
             rate(plexsphere_background_leader_failed_attempts_total[5m]) * 5 > 0.5
           ))
-          and on (deployment, election) last_over_time(plexsphere_background_leader[2m10s]) == 1
+          and on (deployment, election) last_over_time(plexsphere_background_leader[2m10s]) >= 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -515,11 +516,12 @@ groups:
       - record: background_leader:exactly_one:bool
         expr: |
           (
-            max by (deployment, election) (max_over_time(plexsphere_background_leader[2m10s])) == 1
-            unless count by (deployment, election) (max by (deployment, election, instance) (
-              min_over_time(plexsphere_background_leader[2m]) == 1
-              and last_over_time(plexsphere_background_leader[2m] offset 2m) == 1
-            )) > 1
+            group by (deployment, election) (max_over_time(plexsphere_background_leader[2m10s]) >= 1)
+            unless sum by (deployment, election) (max by (deployment, election, instance) (
+              # The smaller of the two values.
+              min_over_time(plexsphere_background_leader[2m]) <= last_over_time(plexsphere_background_leader[2m] offset 2m)
+              or last_over_time(plexsphere_background_leader[2m] offset 2m) < min_over_time(plexsphere_background_leader[2m])
+            ) >= 1) > 1
             or 0 * max by (deployment, election) (
               last_over_time(plexsphere_background_leader[2m10s])
               or ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}

@@ -46,7 +46,7 @@ func replicasPanel() *dashboard.PanelBuilder {
 		title: "Who leads", unit: units.NoUnit, states: replicaRole(),
 		queries: []query{rangeQuery("{{instance}} {{election}}", "max by (election, instance) ("+byPod(`
   plexsphere_background_leader{}
-  and (max_over_time(plexsphere_background_leader{}[$__range] @ end()) == 1 or plexsphere_background_leader{} @ end())
+  and (max_over_time(plexsphere_background_leader{}[$__range] @ end()) >= 1 or plexsphere_background_leader{} @ end())
 `)+")")},
 		description: "Which replica claims to lead. Replicas that are gone and never led are left out.",
 	}.timeline()

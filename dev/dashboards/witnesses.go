@@ -19,7 +19,7 @@ const (
 	// standbys leaves out replicas that have failed to ask for the lock lately.
 	standbys = `sum by (deployment, election) (min by (deployment, election, instance) (
   0 * (idelta(plexsphere_background_leader_failed_attempts_total{}[5m]) > 0 and plexsphere_background_leader{})
-  or 1 - plexsphere_background_leader{}
+  or plexsphere_background_leader{} == bool 0
 ))`
 )
 
@@ -28,7 +28,7 @@ const (
 func lostDatabases(led string) string {
 	return `max by (deployment, election, datname) (` + led + ` and leader_lock_led_seconds_total{} > 0) == 0
 and on (deployment, election) leader_lock_led{} == 1
-unless on (deployment, election) plexsphere_background_leader{} == 1`
+unless on (deployment, election) plexsphere_background_leader{} >= 1`
 }
 
 // leaderNames asks the database, and the replicas where the database is unknown.
@@ -36,7 +36,7 @@ func leaderNames(ask func(legend, expr string) query) []query {
 	const leading = `leader_lock_holder_info{} unless on (election, instance, target, datname) leader_lock_led{} == 0`
 	return []query{
 		ask("{{holder}}"+ofElection, "max by (election, holder) ("+named(leading)+")"),
-		ask("{{instance}}"+ofElection, "max by (election, instance) ("+byPod(`plexsphere_background_leader{} == 1`)+
+		ask("{{instance}}"+ofElection, "max by (election, instance) ("+byPod(`plexsphere_background_leader{} >= 1`)+
 			")\nunless on (election) leader_lock_held{}"),
 	}
 }
@@ -72,7 +72,8 @@ func leaderNamePanel() *dashboard.PanelBuilder {
 
 func standbysPanel() *dashboard.PanelBuilder {
 	return countPanel("Standbys", "min("+standbys+")", reserve(),
-		"How many replicas could take over, in the election that has the fewest.")
+		"How many replicas could take over, in the election that has the fewest. Workers that share a port count as one "+
+			"replica.")
 }
 
 func countPanel(title, expr string, states []state, description string) *dashboard.PanelBuilder {
