@@ -100,10 +100,10 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 		"$unlabelled", "{{ if not (and $labels."+strings.Join(p.GroupBy, " $labels.")+") }} Their series lack the label "+
 			strings.Join(p.GroupBy, " or ")+", so they may belong to different installations: add it to the scrape.{{ end }}",
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
-		"$holder", holderSentence(a, p),
-		"$waiting", waitingSentence(p),
-		"$failure", failureSentence(a, p),
-		"$verdicts", verdictSentences(p),
+		"$holder", holderSentence(a, p, fill),
+		"$waiting", waitingSentence(p, fill),
+		"$failure", failureSentence(a, p, fill),
+		"$verdicts", verdictSentences(p, fill),
 		"$whoHasIt", whoHasItSentence(p, fill),
 		"$selector", p.Selector,
 	).Replace(text)

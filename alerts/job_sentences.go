@@ -6,14 +6,16 @@ import "slices"
 // lack them. They put no name into a command, because the names of jobs and schemas come from a stranger.
 
 // verdictSentences names the exporter's verdict on the job in up to five schemas, problems first.
-func verdictSentences(p Params) string {
+func verdictSentences(p Params, fill func(string) string) string {
 	if p.Format == FormatGrafana {
 		return ""
 	}
 	labels := slices.Concat(p.GroupBy, []string{"loop"})
-	query := "label_replace(group by (datname, schemaname, election, verdict) (" +
-		series(p, "leader_job_state", nil, labels) + `), "fine", "1", "verdict", "ok|running|paused")`
-	return "\n{{- range $i, $_ := " + printf(query, labels) + " | query" +
+	const query = "label_replace(group by (datname, schemaname, election, verdict) (%s unless %s), " +
+		`"fine", "1", "verdict", "ok|running|paused")`
+	return set("$job", printf(series(p, "leader_job_state", nil, labels), labels)) +
+		setOld(p, fill, "target, datname, schemaname, election", "printf `timestamp(%s)` $job") +
+		"\n{{- range $i, $_ := printf `" + query + "` $job $old | query" +
 		" | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}" +
 		"\n  {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }}," +
 		"\n    {{- with label `election` . }} election {{ . }},{{ end }}" +

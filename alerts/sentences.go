@@ -19,25 +19,25 @@ func (a alert) mayNameDatabase() bool { return strings.Contains(a.summary, "with
 
 // holderSentence names the session that has the lock, or says that the lock is free. If the alert is about several
 // databases, the sentence says which one it means. For a missing leader, it prefers one that has lost its own.
-func holderSentence(a alert, p Params) string {
-	labels := p.electionLabels()
+func holderSentence(a alert, p Params, fill func(string) string) string {
+	labels, text := p.electionLabels(), holderText
 	if a.namesTarget() {
 		labels = append(labels, "target", "datname")
-		return withResult(p, holderQuery(p, labels), labels, holderText)
+	} else {
+		labels = append(labels, anyDatabase)
+		text = "{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }}" +
+			" Database {{ label `datname` . }}:{{ end }}" + text
 	}
-	labels = append(labels, anyDatabase)
-	query := holderQuery(p, labels)
+	variables := set("$lock", printf(series(p, "", []string{fmt.Sprintf("lock=%q", p.Lock)}, labels), labels)) +
+		setOld(p, fill, "target, datname",
+			"printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock")
+	query := "printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old"
 	if a.mayNameDatabase() {
-		query = fmt.Sprintf("(%[1]s) and on (datname) (%[2]s == 0 and %[3]s > 0) or on () (%[1]s)", query,
-			lockSeries(p, "leader_lock_led", labels), lockSeries(p, "leader_lock_led_seconds_total", labels))
+		variables += set("$sessions", query) +
+			set("$lost", "printf `leader_lock_led%[1]s == 0 and leader_lock_led_seconds_total%[1]s > 0` $lock")
+		query = "printf `(%[1]s) and on (datname) (%[2]s) or on () (%[1]s)` $sessions $lost"
 	}
-	several := printf("count(group by (datname) ("+lockSeries(p, "leader_lock_held", labels)+")) > 1", labels)
-	return withResult(p, query, labels,
-		"{{ if "+several+" | query }} Database {{ label `datname` . }}:{{ end }}"+holderText)
-}
-
-func holderQuery(p Params, labels []string) string {
-	return lockSeries(p, "leader_lock_holder_info", labels) + " or " + lockSeries(p, "leader_lock_held", labels) + " == 0"
+	return withResult(p, variables, query, text)
 }
 
 const holderText = "\n  {{- if value . }} The lock is held by " +
@@ -45,36 +45,53 @@ const holderText = "\n  {{- if value . }} The lock is held by " +
 	"{{ with label `usename` . }}, user {{ . }}{{ end }}" +
 	"{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}"
 
-// waitingSentence names the replica that waits for a transaction of an earlier leader.
-func waitingSentence(p Params) string {
+// waitingSentence names the replica that waits for a transaction of an earlier leader. Like a claim to lead, that counts
+// only until the replica's next scrape is due.
+func waitingSentence(p Params, fill func(string) string) string {
 	labels := p.electionLabels()
-	return withResult(p, series(p, "plexsphere_background_leader_waiting", nil, labels)+" == 1", labels,
+	return withResult(p, set("$gauge", printf(series(p, "plexsphere_background_leader_waiting", nil, labels), labels)),
+		fill("printf `%[1]s == 1 and time() - timestamp(%[1]s) < $seconds(S + T)` $gauge"),
 		" {{ label `instance` . }} has the lock, but waits for a transaction of an earlier leader.")
 }
 
 // failureSentence says why the exporter cannot ask the database.
-func failureSentence(a alert, p Params) string {
+func failureSentence(a alert, p Params, fill func(string) string) string {
 	labels := slices.Clone(p.GroupBy)
 	if a.namesTarget() {
 		labels = append(labels, "target")
 	}
-	failures := series(p, "leader_exporter_poll_failures_total", nil, labels)
-	up := series(p, "leader_lock_up", nil, labels)
-	query := "increase(" + failures + "[5m]) > 0 and on (target) " + up + " == 0"
+	variables := set("$server", printf(series(p, "", nil, labels), labels)) +
+		setOld(p, fill, "target", "printf `timestamp(leader_lock_up%s)` $server")
+	query, values := "increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0 "+
+		"and on (target) (leader_lock_up%[1]s == 0 unless %[2]s)", " $server $old"
 	if a.mayNameDatabase() { // not a server that has only other databases
-		all := series(p, "leader_lock_terms_total", nil, labels)
 		labels = append(labels, anyDatabase)
-		query += " unless on (target) (" + all + " unless on (target) " +
-			series(p, "leader_lock_terms_total", nil, labels) + ")"
+		variables += set("$database", printf(series(p, "", nil, labels), labels))
+		query += " unless on (target) (leader_lock_terms_total%[1]s unless on (target) leader_lock_terms_total%[3]s)"
+		values += " $database"
 	}
-	return withResult(p, "topk(1, "+query+")", labels,
+	return withResult(p, variables, "printf `topk(1, "+query+")`"+values,
 		" The exporter cannot ask the database (reason: {{ label `reason` . }}).")
 }
 
-// lockSeries is [series] for a metric of the lock.
-func lockSeries(p Params, name string, labels []string) string {
-	return series(p, name, []string{fmt.Sprintf("lock=%q", p.Lock)}, labels)
+// setOld sets $old to a query for those series of an exporter that are out of date. Without staleness markers, they stay
+// visible for five minutes. The command times returns a query for their timestamps. A series is out of date if:
+//
+//   - an exporter has since said something about the same subject, which is a list of labels,
+//   - the latest scrape of its exporter lacks it, as when the server is down, or
+//   - the rules have forgotten its exporter.
+func setOld(p Params, fill func(string) string, subject, times string) string {
+	before := func(labels, others string) string {
+		return "%[1]s < on (" + labels + ") group_left () max by (" + labels + ") (" + others + ")"
+	}
+	return set("$times", times) +
+		set("$scrapes", printf("timestamp("+series(p, "leader_lock_up", nil, p.GroupBy)+")", p.GroupBy)) +
+		set("$old", "printf `("+before(subject, "%[1]s")+" or "+before("instance, target", "%[2]s")+
+			" or %[1]s < time() - "+fill(recent.seconds())+")` $times $scrapes")
 }
+
+// set returns the line of a template that gives a variable the result of a command.
+func set(variable, command string) string { return "\n{{- " + variable + " := " + command + " }}" }
 
 // series returns a selector with the matchers, the Params.Selector, and a matcher for each label of the alert. The
 // result is a format for printf: %[1]q is the value of the first label.
@@ -96,13 +113,13 @@ func series(p Params, name string, matchers, labels []string) string {
 	return name + "{" + strings.Join(matchers, ",") + optional + "}"
 }
 
-// withResult returns a template that runs the query and prints the text for the first result, if there is one.
-// Grafana's templates cannot run queries.
-func withResult(p Params, query string, labels []string, text string) string {
+// withResult returns a template that sets the variables, runs the query that the command returns, and prints the text
+// for the first result, if there is one. Grafana's templates cannot run queries.
+func withResult(p Params, variables, command, text string) string {
 	if p.Format == FormatGrafana {
 		return ""
 	}
-	return "\n{{- with " + printf(query, labels) + " | query }}\n  {{- with first . }}" + text + "{{ end }}{{ end }}"
+	return variables + "\n{{- with " + command + " | query }}\n  {{- with first . }}" + text + "{{ end }}{{ end }}"
 }
 
 // printf returns the command of a template that puts the values of the alert's labels into the query.

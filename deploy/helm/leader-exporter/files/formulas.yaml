@@ -99,13 +99,25 @@ groups:
                 {{- else -}}
                 For at least $(max(10 CI + S + T, 2 S)), no leader has been seen {{ with $labels.datname }}in database {{ . }} of{{ else }}for{{ end }} deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
                   {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}
-                {{- with printf `(leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0) and on (datname) (leader_lock_led{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0 and leader_lock_led_seconds_total{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} > 0) or on () (leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0)` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
-                  {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s})) > 1` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }} Database {{ label `datname` . }}:{{ end }}
+                {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s}` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
+                {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname) group_left () max by (target, datname) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- $sessions := printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old }}
+                {{- $lost := printf `leader_lock_led%[1]s == 0 and leader_lock_led_seconds_total%[1]s > 0` $lock }}
+                {{- with printf `(%[1]s) and on (datname) (%[2]s) or on () (%[1]s)` $sessions $lost | query }}
+                  {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }} Database {{ label `datname` . }}:{{ end }}
                   {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
                 {{- end }}
-                {{- with printf `plexsphere_background_leader_waiting{deployment=%[1]q,election=%[2]q} == 1` (or $labels.deployment "") (or $labels.election "") | query }}
+                {{- $gauge := printf `plexsphere_background_leader_waiting{deployment=%[1]q,election=%[2]q}` (or $labels.deployment "") (or $labels.election "") }}
+                {{- with printf `%[1]s == 1 and time() - timestamp(%[1]s) < $seconds(S + T)` $gauge | query }}
                   {{- with first . }} {{ label `instance` . }} has the lock, but waits for a transaction of an earlier leader.{{ end }}{{ end }}
-                {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q} == 0 unless on (target) (leader_lock_terms_total{deployment=%[1]q} unless on (target) leader_lock_terms_total{deployment=%[1]q%[2]s}))` (or $labels.deployment "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
+                {{- $server := printf `{deployment=%[1]q}` (or $labels.deployment "") }}
+                {{- $times := printf `timestamp(leader_lock_up%s)` $server }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target) group_left () max by (target) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- $database := printf `{deployment=%[1]q%[2]s}` (or $labels.deployment "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
+                {{- with printf `topk(1, increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0 and on (target) (leader_lock_up%[1]s == 0 unless %[2]s) unless on (target) (leader_lock_terms_total%[1]s unless on (target) leader_lock_terms_total%[3]s))` $server $old $database | query }}
                   {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
         # The sum of the gauge is 2 or more: the same replicas claimed to lead $(max(2 S, S + 3 T)) ago, and ever since.
@@ -128,8 +140,12 @@ groups:
             summary: Several replicas lead the background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
             description: |-
                 For at least $(max(2 S, S + 3 T)), {{ $value }} replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
-                {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s} == 0` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }}
-                  {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s})) > 1` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") | query }} Database {{ label `datname` . }}:{{ end }}
+                {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s}` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
+                {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname) group_left () max by (target, datname) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- with printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old | query }}
+                  {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }} Database {{ label `datname` . }}:{{ end }}
                   {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
         # A replica claims to lead, but the exporter sees a free lock. The wait outlasts the last sample of a dead leader.
@@ -262,7 +278,11 @@ groups:
             summary: The session that holds the leader lock of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} sends no heartbeats.
             description: |-
                 The session that holds the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}, sent its last heartbeat {{ $value | humanizeDuration }} ago. Its heartbeat has been overdue for at least $(max(24 CI + S + 2 L, 5 L)). The server should have ended the session.
-                {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
+                {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q}` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") }}
+                {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname) group_left () max by (target, datname) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- with printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old | query }}
                   {{- with first . }}
                   {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderHeartbeatStale.md
@@ -280,7 +300,11 @@ groups:
             summary: An unexpected session holds the lock of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
             description: |-
                 For at least $(max(24 CI + S + 2 L, 5 L)), {{ $value }} session with an unexpected application_name has held the lock in database {{ $labels.datname }} of target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}. It may belong to a renamed replica or to another program. Or the exporter watches the wrong database.
-                {{- with printf `leader_lock_holder_info{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} or leader_lock_held{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q} == 0` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") | query }}
+                {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q,target=%[3]q,datname=%[4]q}` (or $labels.deployment "") (or $labels.election "") (or $labels.target "") (or $labels.datname "") }}
+                {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname) group_left () max by (target, datname) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- with printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old | query }}
                   {{- with first . }}
                   {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderForeignHolder.md
@@ -307,7 +331,11 @@ groups:
             summary: The exporter cannot ask the database of deployment {{ or $labels.deployment `(no label)` }} who leads.
             description: |-
                 For at least $(max(24 CI + S + 2 L, 5 L)), leader_lock_up has been {{ $value }} for target {{ $labels.target }}, deployment {{ or $labels.deployment `(no label)` }}. Nothing verifies who leads.
-                {{- with printf `topk(1, increase(leader_exporter_poll_failures_total{deployment=%[1]q,target=%[2]q}[5m]) > 0 and on (target) leader_lock_up{deployment=%[1]q,target=%[2]q} == 0)` (or $labels.deployment "") (or $labels.target "") | query }}
+                {{- $server := printf `{deployment=%[1]q,target=%[2]q}` (or $labels.deployment "") (or $labels.target "") }}
+                {{- $times := printf `timestamp(leader_lock_up%s)` $server }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target) group_left () max by (target) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- with printf `topk(1, increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0 and on (target) (leader_lock_up%[1]s == 0 unless %[2]s))` $server $old | query }}
                   {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
         # The server is a hot standby, whose locks are not those of the primary.
@@ -366,7 +394,11 @@ groups:
             summary: A pass of the background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} hangs.
             description: |-
                 For at least $(max(180 CI, 15 S)), {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ or $labels.deployment `(no label)` }}, and no pass has ended.
-                {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
+                {{- $job := printf `leader_job_state{deployment=%[1]q,loop=%[2]q}` (or $labels.deployment "") (or $labels.loop "") }}
+                {{- $times := printf `timestamp(%s)` $job }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname, schemaname, election) group_left () max by (target, datname, schemaname, election) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (%s unless %s), "fine", "1", "verdict", "ok|running|paused")` $job $old | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
                   {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
                     {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
                   {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
@@ -428,7 +460,11 @@ groups:
             summary: The background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} fails.
             description: |-
                 The loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} has failed. For at least $(max(120 CI, 10 S)), no pass has succeeded since, or more have failed than succeeded. If it is a scheduled job, `leader-exporter jobs` shows its last error.
-                {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
+                {{- $job := printf `leader_job_state{deployment=%[1]q,loop=%[2]q}` (or $labels.deployment "") (or $labels.loop "") }}
+                {{- $times := printf `timestamp(%s)` $job }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname, schemaname, election) group_left () max by (target, datname, schemaname, election) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (%s unless %s), "fine", "1", "verdict", "ok|running|paused")` $job $old | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
                   {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
                     {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
                   {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
@@ -495,7 +531,11 @@ groups:
             summary: The background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} is overdue.
             description: |-
                 For at least $(max(60 CI, 5 S)), the loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} has been overdue. A due time has passed, and no successful pass is recorded for it.
-                {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (leader_job_state{deployment=%[1]q,loop=%[2]q}), "fine", "1", "verdict", "ok|running|paused")` (or $labels.deployment "") (or $labels.loop "") | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
+                {{- $job := printf `leader_job_state{deployment=%[1]q,loop=%[2]q}` (or $labels.deployment "") (or $labels.loop "") }}
+                {{- $times := printf `timestamp(%s)` $job }}
+                {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
+                {{- $old := printf `(%[1]s < on (target, datname, schemaname, election) group_left () max by (target, datname, schemaname, election) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - $seconds(2 S + T))` $times $scrapes }}
+                {{- range $i, $_ := printf `label_replace(group by (datname, schemaname, election, verdict) (%s unless %s), "fine", "1", "verdict", "ok|running|paused")` $job $old | query | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}
                   {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }},
                     {{- with label `election` . }} election {{ . }},{{ end }} the exporter calls the job {{ label `verdict` . }}.
                   {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
