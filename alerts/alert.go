@@ -29,6 +29,7 @@ type alert struct {
 	name     string
 	severity string
 	comment  string  // stands above the rule
+	outline  string  // of a long expression: a formula of the names that head its blocks, as in "# NAME: What it is."
 	expr     string  // PromQL
 	wait     formula // the rule's `for`
 	window   formula
@@ -44,6 +45,10 @@ const (
 
 // rule returns the alert rule. fill is [Params.compute], unless the Helm chart is to compute the formulas.
 func (a alert) rule(p Params, fill func(string) string) rule {
+	comment := a.comment
+	if a.outline != "" {
+		comment += "\nIn short, with the names of the blocks below:" + strings.TrimSuffix(indent(a.outline), "\n")
+	}
 	return rule{
 		Alert:  a.name,
 		Expr:   a.query(p, fill),
@@ -52,7 +57,7 @@ func (a alert) rule(p Params, fill func(string) string) rule {
 		Annotations: &annotations{
 			a.expand(p, fill, a.summary), a.expand(p, fill, a.description), p.runbookURL(a.name), dashboardURL(p),
 		},
-		comment: a.expand(p, fill, a.comment),
+		comment: a.expand(p, fill, comment),
 	}
 }
 

@@ -40,7 +40,9 @@ func exporterGap() string {
 // within lookback, so it is only right for gaps that are shorter than that by six scrapes.
 func replicaGap(lookback string) string {
 	clocks := "last_over_time(" + clock + "[" + lookback + "])"
-	return newestStart() + "\n- max by (deployment, election) (" + indent(`
+	return newestStart() + `
+		# LAST_LEADER: The last moment before that at which a replica can have led.
+		- max by (deployment, election) (` + indent(`
 		# An earlier term lasted until its end.
 		`+termTimes("end", lookback)+`
 		and `+withNewest(termTimes("start", lookback), "<")+`
@@ -48,13 +50,13 @@ func replicaGap(lookback string) string {
 		or `+recent.seconds()+" + ("+withNewest(clocks, "<")+`)
 		# An earlier process of a replica may have led until this one started.
 		or last_over_time(plexsphere_background_leader_joined_timestamp_seconds[$recent])`) + `)
-		# Only if an earlier term is known, the newest has just begun, and all replicas publish their terms.
+		# KNOWN: An earlier term is known, the newest has just begun, and all replicas publish their terms.
 		and count by (deployment, election) (` + termTimes("start", lookback) + `) > 1
 		and max by (deployment, election) (` + clock + `)
 		  - ` + newestStart() + ` < ` + fresh.seconds() + `
 		unless on (deployment, election) (last_over_time(plexsphere_background_leader[` + lookback + `])
 		  unless ` + clocks + `)
-		# Not while a replica still awaits its first scrape since then, as after an outage of Prometheus.
+		# UNSCRAPED: A replica still awaits its first scrape since then, as after an outage of Prometheus.
 		unless min by (deployment, election) (` + clock + `)
 		  < ` + newestStart()
 }
@@ -62,13 +64,14 @@ func replicaGap(lookback string) string {
 // replicaOverlap is how long the newest term has overlapped with an earlier one. Either of them can end first.
 func replicaOverlap() string {
 	ends := termTimes("end", fresh.text())
-	return "# A term has ended after the newest one began, while another one went on.\n" + withNewest(ends, "-") + `
+	return "# LATE_END: How long after the newest term's start a term has ended, while another one went on.\n" +
+		withNewest(ends, "-") + `
 		and ` + ends + ` < on (deployment, election) group_left ()
 		  max by (deployment, election) (` + ends + `)
-		# That was not long ago, and every replica was scraped since.
+		# RECENT: That was not long ago, and every replica was scraped since.
 		and (min by (deployment, election) (last_over_time(` + clock + `[$recent]))
 		  - on (deployment, election) group_right () ` + ends + `) > 0 < ` + fresh.seconds() + `
-		# The other term is not the same one under new labels: some term began earlier and lasted into the newest.
+		# TWO_TERMS: They are not one term under two labels. Some term began earlier and lasted into the newest.
 		and on (deployment, election) (` + withNewest(ends, ">") + `
 		  and ` + strings.ReplaceAll(withNewest(termTimes("start", fresh.text()), "<"), "\n", "\n  ") + ")"
 }
@@ -78,17 +81,19 @@ func episodeAlerts() []alert {
 	const window formula = "max(10 W, 2 S + 2 L)" // outlasts the waits of Alertmanager
 	longest := func(lengths, more string) string {
 		return "max_over_time((" + indent("max by (deployment, election) ("+indent(lengths)+`)
-			# A healthy handover is shorter, and a longer episode has paged.
+			# HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
 			> $seconds(TH) < `+paged.seconds()+more) + ")[$window:$step])"
 	}
 	return []alert{
 		{
 			name:     "BackgroundLeaderGap",
 			severity: warning,
-			comment:  "The longest gap that the exporter or the replicas have just seen end. The subquery keeps it for $window.",
-			expr: longest(exporterGap()+`
-				# The replicas also see a gap while the database is down: from the last possible leader to the newest term.
+			comment:  "The sum was 0 for a while, even between two scrapes. The subquery keeps the longest gap for $window.",
+			outline:  "(EXPORTER_GAP or NEWEST_START - LAST_LEADER and KNOWN unless UNSCRAPED) > HANDOVER unless PLANNED",
+			expr: longest("# EXPORTER_GAP: The length of a gap that the exporter has just seen end.\n"+exporterGap()+`
+				# NEWEST_START: When the newest term began, by the replicas. They also see a gap while the database is down.
 				or `+replicaGap("$(10 CI + 9 S + 4 T + L + W)"), `
+				# PLANNED: The gap can belong to planned downtime.
 				unless on (deployment) max_over_time(background_leader_planned_downtime[$(10 CI + 5 S + 2 T):$step]) == 1`),
 			window:  window,
 			summary: "The background work of $election had no leader for a while.",
@@ -98,7 +103,8 @@ func episodeAlerts() []alert {
 		{
 			name:     "BackgroundLeaderOverlap",
 			severity: warning,
-			comment:  "The longest overlap that the replicas have just seen end. The subquery keeps it for $window.",
+			comment:  "The sum was 2 for a while, even between two scrapes. The subquery keeps the longest overlap for $window.",
+			outline:  "(LATE_END and RECENT and TWO_TERMS) > HANDOVER",
 			expr:     longest(replicaOverlap(), ""),
 			window:   window,
 			summary:  "The background work of $election had several leaders for a while.",

@@ -34,8 +34,8 @@ func TestEachAlertHasItsCommentInTheFile(t *testing.T) {
 	}
 	for _, s := range sections() {
 		for _, a := range s.alerts {
-			comment := a.expand(p, p.compute, a.comment)
-			if comment == "" || !strings.Contains(string(text), "# "+comment+"\n      - alert: "+a.name+"\n") {
+			comment := strings.ReplaceAll(a.rule(p, p.compute).comment, "\n", "\n      # ")
+			if a.comment == "" || !strings.Contains(string(text), "# "+comment+"\n      - alert: "+a.name+"\n") {
 				t.Errorf("%s lacks the comment %q", a.name, comment)
 			}
 		}

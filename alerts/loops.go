@@ -37,19 +37,20 @@ func loopFailing() alert {
 		name:     "BackgroundLoopFailing",
 		severity: warning,
 		comment:  "Work keeps failing, according to the replicas or to the exporter. Either one is enough.",
+		outline:  "(LAST_PASS or DATABASE or MOST_PASSES or OLD_LEADER) unless PLANNED",
 		expr: "(" + indent(`
 			max by (deployment, loop) (
-			  # The leader's last pass has failed. A replica that is gone counts for $window, so a rollout ends nothing.
+			  # LAST_PASS: The leader's last pass has failed. A replica that is gone counts for $window, so a rollout ends nothing.
 			  last_over_time(plexsphere_background_loop_consecutive_failures[$window]) > 0
 			  unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
-			  # Or the database says so about a job.
+			  # DATABASE: The database says so about a job.
 			  or`+strings.ReplaceAll(" "+verdict("failing"), "\n", "\n  ")+`
 			)
-			# Or more passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
+			# MOST_PASSES: More passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
 			or sum by (deployment, loop) (`+passes(failed, "$window")+`)
 			  > sum by (deployment, loop) (`+passes(succeeded, "$window")+`)
 			unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[$recent])
-			# Or a scraped leader lacks the first gauge: a failure within the hour, and no success for $wait.
+			# OLD_LEADER: A scraped leader lacks the first gauge. It had a failure within the hour, and no success for $wait.
 			or sum by (deployment, loop) (
 			  `+passes(failed, "1h:1m")+` > 0
 			  and plexsphere_background_loop_ticks_total
@@ -58,7 +59,8 @@ func loopFailing() alert {
 			  `+notStandby+`
 			)
 			unless on (deployment, loop) `+passes(succeeded, "$wait")+" > 0") +
-			`) unless on (deployment) background_leader_planned_downtime == 1`,
+			`# PLANNED: The downtime is planned.
+			) unless on (deployment) background_leader_planned_downtime == 1`,
 		window:  minutes,
 		wait:    grace,
 		summary: "The background loop {{ $labels.loop }} of $deployment fails.",
@@ -89,32 +91,36 @@ func loopOverdue() alert {
 		name:     "BackgroundLoopOverdue",
 		severity: warning,
 		comment:  "Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.",
+		outline: "(time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE or DATABASE unless RUNNING or STANDBY)\n" +
+			"unless CATCHING_UP unless EXPLAINED",
 		expr: "(" + indent("time() - min by (deployment, loop) ("+indent(`
-			# When the work became due, according to the leader.
+			# LEADER_DUE: When the work became due, according to the leader.
 			`+due+`
 			`+notStandby+`
-			# Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
-			# at its first due time. It then gets another period, but at most an hour.
+			# TICKER_DUE: Each new process restarts a Ticker. So it is also due one period after its last success on any
+			# replica, or else at its first due time. It then gets another period, but at most an hour.
 			or `+starvedDue())+`)
-			# While a pass runs, the work gets the time for two passes: `+longer.text()+` and twice its Timeout more.
+			# RUN_TIME: While a pass runs, the work gets the time for two passes: `+longer.text()+` and twice its Timeout more.
 			- max by (deployment, loop) (
 			  `+running+`
 			    * (`+longer.seconds()+` + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[$recent]))
 			  or `+running+` * `+longer.seconds()+`
 			)
+			# GRACE: How late the work may be.
 			> `+grace.seconds()+`
-			# Or the database says so about a job. Without the table of attempts, a run would look like no run.
+			# DATABASE: The database says so about a job. Without the table of attempts, a run would look like no run.
 			or max by (deployment, loop) (`+indent(verdict("overdue")+`
 			unless ignoring (lock, election, loop, verdict)
 			  last_over_time(leader_jobs_attempts_readable[`+minutes.text()+"]) == 0"+unlessDatabaseMissing)+`)
-			# Only a replica knows how long a run may take.
+			# RUNNING: A replica runs the job, and only it knows how long a run may take.
 			unless on (deployment, loop) `+running+` == 1
-			# Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times `+minute.text()+`.
+			# STANDBY: A standby has a job that neither the leader nor the database knows.
+			# A canary gets 60 times `+minute.text()+`.
 			or time() - min by (deployment, loop)
 			  (last_over_time(plexsphere_background_loop_first_due_timestamp_seconds[$recent]))
 			  > 60 * `+minute.seconds()+`
 			unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)`) + `)
-			# After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
+			# CATCHING_UP: After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes.
 			unless on (deployment, loop) (
 			  (` + running + ` == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
 			  and on (deployment) (
@@ -122,7 +128,7 @@ func loopOverdue() alert {
 			    or last_over_time(` + electionIsMissing + `[75m])
 			  )
 			)
-			# Not while an election has no leader, another alert names the cause, or the downtime is planned.
+			# EXPLAINED: An election has no leader, another alert names the cause, or the downtime is planned.
 			unless on (deployment) max by (deployment, election) (max_over_time(plexsphere_background_leader[$recent])) == 0
 			unless on (deployment, loop) (
 			  ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopStalled",alertstate="firing"}

@@ -14,11 +14,11 @@ const (
 // The exporter reads a server with very many locks so rarely that most scrapes find no reading.
 const unled = `
 	(
-	  # There should be a leader, because replicas are scraped. The value is their number.
+	  # REPLICAS: There should be a leader, because replicas are scraped. The value is their number.
 	  count by (deployment, election) (count by (deployment, election, instance) (plexsphere_background_leader))
-	  # Or because all replicas have vanished within six hours.
+	  # VANISHED: All replicas have vanished within six hours.
 	  or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment) plexsphere_background_leader
-	  # Or because the exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
+	  # NO_HOLDER: The exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
 	  or 0 * last_over_time(` + terms + `[$recent]) unless on (deployment, election) (
 	    (
 	      last_over_time(leader_lock_led{lock="background-leader"}[1h])
@@ -28,7 +28,7 @@ const unled = `
 	    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 1
 	    unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[$recent]) == 1
 	  )
-	  # Or because it did within six hours. An exporter that has restarted without a server has no series of any lock.
+	  # NO_SERVER: It did within six hours. An exporter that has restarted without a server has no series of any lock.
 	  or 0 * last_over_time(` + terms + `[6h])
 	    unless on (deployment, target) last_over_time(leader_lock_terms_total[$recent])
 	    unless on (deployment) plexsphere_background_leader
@@ -38,10 +38,10 @@ const unled = `
 	      or max by (deployment) (last_over_time(leader_lock_up[$(` + string(grace) + `)]))
 	    ) == 0
 	)
-	# Not if a replica claims to lead in its latest scrape.
+	# CLAIM: A replica claims to lead in its latest scrape.
 	unless on (deployment, election)
 	  (plexsphere_background_leader >= 1 and time() - timestamp(plexsphere_background_leader) < $seconds(S + T))
-	# Not if the exporter sees a leader and two new terms: scrapes can miss the leaders of a rollout.
+	# ROLLOUT: The exporter sees a leader and two new terms. Scrapes can miss the leaders of a rollout.
 	unless on (deployment, election) (
 	  ` + terms + ` - ` + terms + ` offset $recent > 1
 	  and leader_lock_led{lock="background-leader"} == 1
@@ -107,13 +107,16 @@ func missing() alert {
 	return alert{
 		name:     "BackgroundLeaderMissing",
 		severity: critical,
-		comment:  "Nobody leads, or no leader lasts. A takeover needs at most 5 check intervals, and a scrape to show it.",
+		comment: "The sum of the gauge is 0, or no leader lasts. A takeover needs up to 5 check intervals and a scrape.\n" +
+			"The usual case is REPLICAS unless CLAIM. The other blocks cover what the gauge alone cannot show.",
+		outline: "((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT\n" +
+			"or CRASHES or ONE_DATABASE) unless PLANNED",
 		expr: "(max by (deployment, election) (" + indent(unled+`
-			# Or leaders keep crashing: none has lasted `+survival.text()+` within the last $window. The value is -1.
+			# CRASHES: No leader has lasted `+survival.text()+` within the last $window. The value is -1.
 			or (`+indent(crashing())+")") + `)
-			# Or no replica is scraped, and one of several databases has lost its leader. Only this case has the label datname.
+			# ONE_DATABASE: No replica is scraped, and one of several databases has lost its leader. It gets the label datname.
 			or (` + indent(lostLeader()) + `))
-			# Not during planned downtime, or for $wait after it.
+			# PLANNED: The downtime is planned, or was within the last $wait.
 			unless on (deployment) max_over_time(background_leader_planned_downtime[$wait:$step]) == 1`,
 		window:  "max(48 CI, 4 S)",
 		wait:    takeover,

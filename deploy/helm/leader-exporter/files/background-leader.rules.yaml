@@ -11,16 +11,20 @@ groups:
   - name: background-leader
     interval: 30s
     rules:
-      # Nobody leads, or no leader lasts. A takeover needs at most 5 check intervals, and a scrape to show it.
+      # The sum of the gauge is 0, or no leader lasts. A takeover needs up to 5 check intervals and a scrape.
+      # The usual case is REPLICAS unless CLAIM. The other blocks cover what the gauge alone cannot show.
+      # In short, with the names of the blocks below:
+      #   ((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT
+      #   or CRASHES or ONE_DATABASE) unless PLANNED
       - alert: BackgroundLeaderMissing
         expr: |
           (max by (deployment, election) (
             (
-              # There should be a leader, because replicas are scraped. The value is their number.
+              # REPLICAS: There should be a leader, because replicas are scraped. The value is their number.
               count by (deployment, election) (count by (deployment, election, instance) (plexsphere_background_leader))
-              # Or because all replicas have vanished within six hours.
+              # VANISHED: All replicas have vanished within six hours.
               or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment) plexsphere_background_leader
-              # Or because the exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
+              # NO_HOLDER: The exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[1m10s]) unless on (deployment, election) (
                 (
                   last_over_time(leader_lock_led{lock="background-leader"}[1h])
@@ -30,7 +34,7 @@ groups:
                 and on (deployment, instance, target) last_over_time(leader_lock_up[1m10s]) == 1
                 unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[1m10s]) == 1
               )
-              # Or because it did within six hours. An exporter that has restarted without a server has no series of any lock.
+              # NO_SERVER: It did within six hours. An exporter that has restarted without a server has no series of any lock.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
                 unless on (deployment, target) last_over_time(leader_lock_terms_total[1m10s])
                 unless on (deployment) plexsphere_background_leader
@@ -40,15 +44,15 @@ groups:
                   or max by (deployment) (last_over_time(leader_lock_up[10m]))
                 ) == 0
             )
-            # Not if a replica claims to lead in its latest scrape.
+            # CLAIM: A replica claims to lead in its latest scrape.
             unless on (deployment, election)
               (plexsphere_background_leader >= 1 and time() - timestamp(plexsphere_background_leader) < 40)
-            # Not if the exporter sees a leader and two new terms: scrapes can miss the leaders of a rollout.
+            # ROLLOUT: The exporter sees a leader and two new terms. Scrapes can miss the leaders of a rollout.
             unless on (deployment, election) (
               leader_lock_terms_total{lock="background-leader"} - leader_lock_terms_total{lock="background-leader"} offset 1m10s > 1
               and leader_lock_led{lock="background-leader"} == 1
             )
-            # Or leaders keep crashing: none has lasted 1m within the last 4m. The value is -1.
+            # CRASHES: No leader has lasted 1m within the last 4m. The value is -1.
             or (
               0 * (max by (deployment, election) (
                 # How long the leaders have lasted, by their own account and by that of the exporter.
@@ -72,7 +76,7 @@ groups:
                 changes(plexsphere_background_leader_term_start_timestamp_seconds{ago="1"}[4m]) > 0
             )
           )
-          # Or no replica is scraped, and one of several databases has lost its leader. Only this case has the label datname.
+          # ONE_DATABASE: No replica is scraped, and one of several databases has lost its leader. It gets the label datname.
           or (
             max by (deployment, election, datname) (
               leader_lock_led{lock="background-leader"}
@@ -93,7 +97,7 @@ groups:
             ) > 0) > 1
             unless on (deployment, election) plexsphere_background_leader
           ))
-          # Not during planned downtime, or for 1m30s after it.
+          # PLANNED: The downtime is planned, or was within the last 1m30s.
           unless on (deployment) max_over_time(background_leader_planned_downtime[1m30s:8s]) == 1
         for: 1m30s
         labels: {severity: critical}
@@ -172,15 +176,19 @@ groups:
   - name: background-leader-tickets
     interval: 30s
     rules:
-      # The longest gap that the exporter or the replicas have just seen end. The subquery keeps it for 5m.
+      # The sum was 0 for a while, even between two scrapes. The subquery keeps the longest gap for 5m.
+      # In short, with the names of the blocks below:
+      #   (EXPORTER_GAP or NEWEST_START - LAST_LEADER and KNOWN unless UNSCRAPED) > HANDOVER unless PLANNED
       - alert: BackgroundLeaderGap
         expr: |
           max_over_time((
             max by (deployment, election) (
+              # EXPORTER_GAP: The length of a gap that the exporter has just seen end.
               leader_lock_last_gap_seconds{lock="background-leader"}
               and leader_lock_last_gap_end_timestamp_seconds{lock="background-leader"} > time() - 100
-              # The replicas also see a gap while the database is down: from the last possible leader to the newest term.
+              # NEWEST_START: When the newest term began, by the replicas. They also see a gap while the database is down.
               or max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]))
+              # LAST_LEADER: The last moment before that at which a replica can have led.
               - max by (deployment, election) (
                 # An earlier term lasted until its end.
                 last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[7m])
@@ -192,18 +200,19 @@ groups:
                 # An earlier process of a replica may have led until this one started.
                 or last_over_time(plexsphere_background_leader_joined_timestamp_seconds[1m10s])
               )
-              # Only if an earlier term is known, the newest has just begun, and all replicas publish their terms.
+              # KNOWN: An earlier term is known, the newest has just begun, and all replicas publish their terms.
               and count by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[7m])) > 1
               and max by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
                 - max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s])) < 100
               unless on (deployment, election) (last_over_time(plexsphere_background_leader[7m])
                 unless last_over_time(plexsphere_background_leader_clock_timestamp_seconds[7m]))
-              # Not while a replica still awaits its first scrape since then, as after an outage of Prometheus.
+              # UNSCRAPED: A replica still awaits its first scrape since then, as after an outage of Prometheus.
               unless min by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
                 < max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]))
             )
-            # A healthy handover is shorter, and a longer episode has paged.
+            # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
             > 5.5 < 220
+            # PLANNED: The gap can belong to planned downtime.
             unless on (deployment) max_over_time(background_leader_planned_downtime[3m40s:8s]) == 1
           )[5m:8s])
         labels: {severity: warning}
@@ -211,26 +220,28 @@ groups:
           summary: The background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} had no leader for a while.
           description: For at least {{ $value | humanizeDuration }}, no replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} led. That is the longest recent gap, and it has ended. A healthy handover takes at most one check interval.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderGap.md
-      # The longest overlap that the replicas have just seen end. The subquery keeps it for 5m.
+      # The sum was 2 for a while, even between two scrapes. The subquery keeps the longest overlap for 5m.
+      # In short, with the names of the blocks below:
+      #   (LATE_END and RECENT and TWO_TERMS) > HANDOVER
       - alert: BackgroundLeaderOverlap
         expr: |
           max_over_time((
             max by (deployment, election) (
-              # A term has ended after the newest one began, while another one went on.
+              # LATE_END: How long after the newest term's start a term has ended, while another one went on.
               last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[1m40s]) - on (deployment, election) group_left ()
                 max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]))
               and last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[1m40s]) < on (deployment, election) group_left ()
                 max by (deployment, election) (last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[1m40s]))
-              # That was not long ago, and every replica was scraped since.
+              # RECENT: That was not long ago, and every replica was scraped since.
               and (min by (deployment, election) (last_over_time(plexsphere_background_leader_clock_timestamp_seconds[1m10s]))
                 - on (deployment, election) group_right () last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[1m40s])) > 0 < 100
-              # The other term is not the same one under new labels: some term began earlier and lasted into the newest.
+              # TWO_TERMS: They are not one term under two labels. Some term began earlier and lasted into the newest.
               and on (deployment, election) (last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[1m40s]) > on (deployment, election) group_left ()
                 max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]))
                 and last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]) < on (deployment, election) group_left ()
                   max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s])))
             )
-            # A healthy handover is shorter, and a longer episode has paged.
+            # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
             > 5.5 < 220
           )[5m:8s])
         labels: {severity: warning}
@@ -435,22 +446,24 @@ groups:
     interval: 2m
     rules:
       # Work keeps failing, according to the replicas or to the exporter. Either one is enough.
+      # In short, with the names of the blocks below:
+      #   (LAST_PASS or DATABASE or MOST_PASSES or OLD_LEADER) unless PLANNED
       - alert: BackgroundLoopFailing
         expr: |
           (
             max by (deployment, loop) (
-              # The leader's last pass has failed. A replica that is gone counts for 5m, so a rollout ends nothing.
+              # LAST_PASS: The leader's last pass has failed. A replica that is gone counts for 5m, so a rollout ends nothing.
               last_over_time(plexsphere_background_loop_consecutive_failures[5m]) > 0
               unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
-              # Or the database says so about a job.
+              # DATABASE: The database says so about a job.
               or last_over_time(leader_job_state{verdict="failing"}[5m])
               unless ignoring (verdict) leader_job_state{verdict!="failing"}
             )
-            # Or more passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
+            # MOST_PASSES: More passes fail than succeed. Not for a job, which retries at once; only jobs count missed times.
             or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
               > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m]))
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[1m10s])
-            # Or a scraped leader lacks the first gauge: a failure within the hour, and no success for 10m.
+            # OLD_LEADER: A scraped leader lacks the first gauge. It had a failure within the hour, and no success for 10m.
             or sum by (deployment, loop) (
               increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
               and plexsphere_background_loop_ticks_total
@@ -459,6 +472,7 @@ groups:
               unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0
             )
             unless on (deployment, loop) increase(plexsphere_background_loop_ticks_total{result="ok"}[10m]) > 0
+          # PLANNED: The downtime is planned.
           ) unless on (deployment) background_leader_planned_downtime == 1
         for: 10m
         labels: {severity: warning}
@@ -476,15 +490,18 @@ groups:
               {{- else if eq $i 5 }} It knows more jobs of that name.{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
       # Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.
+      # In short, with the names of the blocks below:
+      #   (time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE or DATABASE unless RUNNING or STANDBY)
+      #   unless CATCHING_UP unless EXPLAINED
       - alert: BackgroundLoopOverdue
         expr: |
           (
             time() - min by (deployment, loop) (
-              # When the work became due, according to the leader.
+              # LEADER_DUE: When the work became due, according to the leader.
               last_over_time(plexsphere_background_loop_due_timestamp_seconds[1m10s])
               unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[1m10s])) == 0
-              # Each new process restarts a Ticker. So it is also due one period after its last success on any replica, or else
-              # at its first due time. It then gets another period, but at most an hour.
+              # TICKER_DUE: Each new process restarts a Ticker. So it is also due one period after its last success on any
+              # replica, or else at its first due time. It then gets another period, but at most an hour.
               or (
                 max by (deployment, loop)
                   (max_over_time(plexsphere_background_loop_last_success_timestamp_seconds[26h:1m]))
@@ -493,14 +510,15 @@ groups:
               )
               + clamp_max(max by (deployment, loop) (last_over_time(plexsphere_background_loop_interval_seconds[1m10s])), 3600)
             )
-            # While a pass runs, the work gets the time for two passes: 20m and twice its Timeout more.
+            # RUN_TIME: While a pass runs, the work gets the time for two passes: 20m and twice its Timeout more.
             - max by (deployment, loop) (
               last_over_time(plexsphere_background_loop_running[1m10s])
                 * (1200 + 2 * last_over_time(plexsphere_background_loop_timeout_seconds[1m10s]))
               or last_over_time(plexsphere_background_loop_running[1m10s]) * 1200
             )
+            # GRACE: How late the work may be.
             > 600
-            # Or the database says so about a job. Without the table of attempts, a run would look like no run.
+            # DATABASE: The database says so about a job. Without the table of attempts, a run would look like no run.
             or max by (deployment, loop) (
               last_over_time(leader_job_state{verdict="overdue"}[5m])
               unless ignoring (verdict) leader_job_state{verdict!="overdue"}
@@ -508,15 +526,16 @@ groups:
                 last_over_time(leader_jobs_attempts_readable[5m]) == 0
               unless on (deployment, election, datname) ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing"}
             )
-            # Only a replica knows how long a run may take.
+            # RUNNING: A replica runs the job, and only it knows how long a run may take.
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_running[1m10s]) == 1
-            # Or a standby has a job that neither the leader nor the database knows. A canary gets 60 times 1m.
+            # STANDBY: A standby has a job that neither the leader nor the database knows.
+            # A canary gets 60 times 1m.
             or time() - min by (deployment, loop)
               (last_over_time(plexsphere_background_loop_first_due_timestamp_seconds[1m10s]))
               > 60 * 60
             unless on (deployment, loop) (plexsphere_background_loop_due_timestamp_seconds or leader_job_state)
           )
-          # After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes to catch up.
+          # CATCHING_UP: After an outage, a pass that runs and a Ticker that waits for its tick get 75 minutes.
           unless on (deployment, loop) (
             (last_over_time(plexsphere_background_loop_running[1m10s]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
             and on (deployment) (
@@ -524,7 +543,7 @@ groups:
               or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[75m])
             )
           )
-          # Not while an election has no leader, another alert names the cause, or the downtime is planned.
+          # EXPLAINED: An election has no leader, another alert names the cause, or the downtime is planned.
           unless on (deployment) max by (deployment, election) (max_over_time(plexsphere_background_leader[1m10s])) == 0
           unless on (deployment, loop) (
             ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopStalled",alertstate="firing"}
