@@ -149,6 +149,15 @@ func TestOnlyTheNewestTermOfALockReachesThePresent(t *testing.T) {
 	}
 }
 
+// This is the file in the minute after a restart. The poll that found the holder again began at last_seen, and the
+// unknown time ends with that poll.
+func TestUnknownTimeOfARestartIsNotOngoing(t *testing.T) {
+	s := newStory(t, 50*time.Second, `
+"pid":1,"application_name":"a","started_after":@9,"start":@10,"last_seen":@39,"gaps":[`+
+		`{"start":@20,"end":@40,"cause":"unknown"}]}`)
+	s.requireRows(t, "@10 unknown at least 29s led 1 a @20 @40 20s unknown", s.file, "--gaps")
+}
+
 func TestGapIsOngoingUntilTheNextLeader(t *testing.T) {
 	db := pgtest.Database(t)
 	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)

@@ -84,7 +84,8 @@ func (p gapPrinter) print(t judgedTerm) error {
 	}
 	for i, gap := range t.Gaps {
 		end, atLeast := formatTime(gap.End), ""
-		if isNewest && i == len(t.Gaps)-1 && !gap.End.Before(seen) { // no poll has seen it end
+		// No poll has seen it end. Unknown time is recorded only by the poll that ends it.
+		if isNewest && i == len(t.Gaps)-1 && !gap.End.Before(seen) && gap.Cause != history.Unknown {
 			if end, atLeast = "ongoing", "at least "; time.Since(gap.End) > longestLag {
 				end = "unknown"
 			}
