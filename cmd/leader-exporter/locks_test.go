@@ -168,16 +168,17 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 		t.Errorf("want the same holder, of a watched lock:\n%s%s", table, checked)
 	}
 	requireLines(t, regexp.MustCompile(`(?m)^For .*`).FindAllString(table, -1),
-		"For 42 in database postgres, "+other.Name+" (the variables watch only the database of the connection string):",
 		"For 8 in database postgres:", "For 9 in database postgres:")
-	inBoth := `{key: "42", check_interval: none, databases: ["postgres", "` + other.Name + `"]}`
-	if !strings.Contains(table, inBoth) {
-		t.Errorf("want a line that keeps the watched database:\n%s", table)
+	if !strings.Contains(table, "The key 42 is watched, but not in database "+other.Name+".\n") {
+		t.Errorf("want the database to add:\n%s", table)
 	}
 	if !regexp.MustCompile(`(?s)With none, a leader that hangs.*CHECK_INTERVAL=none`).MatchString(table) {
 		t.Errorf("want a warning above the lines that people paste:\n%s", table)
 	}
 	t.Setenv("LEADER_EXPORTER_KEY", "8")
+	inBoth := " (the variables watch only the database of the connection string):\n" +
+		"  export LEADER_EXPORTER_KEY=42 LEADER_EXPORTER_CHECK_INTERVAL=none\n" +
+		`  locks: [{key: "42", check_interval: none, databases: ["postgres", "` + other.Name + `"]}]`
 	if _, table, _ = command(t, "locks"); !strings.Contains(table, inBoth) {
 		t.Errorf("want one line for the key in both databases:\n%s", table)
 	}
@@ -185,6 +186,29 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 	const elsewhere = "For 9 in database postgres (for the variables, also name that database in the connection string):"
 	if _, table, _ = command(t, "locks"); !strings.Contains(table, elsewhere) {
 		t.Errorf("want the condition for another database:\n%s", table)
+	}
+}
+
+// A line to paste would replace the interval and the election of eu, and watch the database of us a second time.
+func TestLocksNamesOnlyTheDatabaseToAddForAWatchedKey(t *testing.T) {
+	eu := ownDatabase(t, nil)
+	us, asia := pgtest.On(t, eu.Server), pgtest.On(t, eu.Server)
+	for _, db := range []*pgtest.DB{eu, us, asia} {
+		lockAs(t, db, "api", "SELECT pg_advisory_lock(42)")
+	}
+	locks := func(more string) string {
+		_, out, _ := command(t, "locks", "--config.file="+string(newTestFile(t, fmt.Sprintf(`targets:
+  - {name: eu, dsn: '%s', locks: [{key: 42, election: mail, check_interval: 10s%s}]}
+  - {name: us, dsn: '%s', locks: [{key: 42}]}`, eu.DSN, more, us.DSN))))
+		return out
+	}
+	if out := locks(""); printedLine.MatchString(out) || printedVariables.MatchString(out) ||
+		!strings.Contains(out, "The key 42 is watched, but not in database "+asia.Name+".\n") {
+		t.Errorf("want only the database to add:\n%s", out)
+	}
+	if out := locks(", databases: [postgres, " + asia.Name + "]"); strings.Count(out, " yes ") != 3 ||
+		strings.Contains(out, "\n\n") {
+		t.Errorf("after following the advice:\n%s", out)
 	}
 }
 

@@ -41,7 +41,16 @@ func PrintLockList(w io.Writer, format string, servers []locklist.Server) error 
 			Printf(out, "Left out: %v more on target %s.\n", server.Omitted, server.Targets[0])
 		}
 	}
-	printSettings(out, unwatched(servers, locklist.Other))
+	var ofNewKeys, ofWatchedKeys []locklist.Lock
+	for _, l := range unwatched(servers, locklist.Other) {
+		if l.KeyIsWatched {
+			ofWatchedKeys = append(ofWatchedKeys, l)
+		} else {
+			ofNewKeys = append(ofNewKeys, l)
+		}
+	}
+	printSettings(out, ofNewKeys)
+	printMissingDatabases(out, ofWatchedKeys)
 	if len(unwatched(servers, locklist.Library)) > 0 {
 		fmt.Fprint(out, "\nTo watch a lock of the kind library, name its database in the connection string. If its "+
 			"replicas set\nElection or Key, set LEADER_EXPORTER_ELECTION or LEADER_EXPORTER_KEY to the same.\n")
@@ -106,10 +115,24 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 	}
 }
 
-// databasesOf returns the databases in which one key is held or watched, because its line replaces the old one.
+// printMissingDatabases prints where keys are held that are watched only elsewhere. It prints no line to paste, which
+// would replace the other settings of such a key.
+func printMissingDatabases(w io.Writer, locks []locklist.Lock) {
+	if len(locks) == 0 {
+		return
+	}
+	fmt.Fprintln(w)
+	for _, same := range byKey(locks) {
+		Printf(w, "The key %s is watched, but not in database %s.\n", same[0].Key, strings.Join(databasesOf(same), ", "))
+	}
+	fmt.Fprint(w, "To watch it there too, add the database to the key's list \"databases\" in one target of the "+
+		"configuration\nfile. If the key has no list yet, also put the database of that target's connection string in it.\n")
+}
+
+// databasesOf returns the databases in which one key is held.
 func databasesOf(locks []locklist.Lock) (datnames []string) {
 	for _, l := range locks {
-		datnames = append(append(datnames, l.Datname), l.WatchedIn...)
+		datnames = append(datnames, l.Datname)
 	}
 	slices.Sort(datnames)
 	datnames = slices.Compact(datnames)

@@ -37,8 +37,8 @@ type Lock struct {
 	Waiters int           `json:"waiters"`
 	// Elsewhere is true if Target connects to another database.
 	Elsewhere bool `json:"-"`
-	// WatchedIn has the databases in which the same key is watched: by Target, or with Elsewhere by any target.
-	WatchedIn []string `json:"-"`
+	// KeyIsWatched is true if the key is watched in some database: by Target, or with Elsewhere by any target.
+	KeyIsWatched bool `json:"-"`
 }
 
 // Exclusive is the mode in which a leader holds its lock.
@@ -116,7 +116,7 @@ func (g group) list(ctx context.Context) Server {
 		server.Locks = append(server.Locks, Lock{
 			Target: s.Name, Datname: e.Datname, Key: e.key.String(), Mode: e.Mode, Kind: kinds[i], Watched: isWatched,
 			Holder: got.holders[e.Owner], Waiters: e.Waiters, Elsewhere: s.Database != e.Datname,
-			WatchedIn: g.watchedIn(s, e),
+			KeyIsWatched: g.watchesKey(s, e),
 		})
 	}
 	return server
@@ -132,14 +132,11 @@ func (g group) targetOf(e entry) (s *session, isWatched bool) {
 	return g[max(0, slices.IndexFunc(g, func(s *session) bool { return s.Database == e.Datname }))], false
 }
 
-// watchedIn returns [Lock.WatchedIn].
-func (g group) watchedIn(target *session, e entry) (datnames []string) {
-	for _, s := range g {
-		if s == target || target.Database != e.Datname {
-			datnames = append(datnames, s.watchesIn(e.key)...)
-		}
-	}
-	return datnames
+// watchesKey returns [Lock.KeyIsWatched].
+func (g group) watchesKey(target *session, e entry) bool {
+	return slices.ContainsFunc(g, func(s *session) bool {
+		return (s == target || target.Database != e.Datname) && len(s.watchesIn(e.key)) > 0
+	})
 }
 
 // kindsOf returns the kind of each entry. An election can have any key, and the keys of its auxiliary locks derive from
