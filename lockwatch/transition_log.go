@@ -53,7 +53,8 @@ func (l *transitionLog) logPoll(s Snapshot, missing []string) {
 	l.logHolders(s.Changes)
 	isInvisible := func(lock LockState) bool { return lock.Holder() != nil && !lock.Holder().Visible }
 	if slices.ContainsFunc(s.Locks, isInvisible) && firstTime(&l.warnedInvisible) {
-		l.logger.WarnContext(ctx, "the role cannot see the holder's details: grant it pg_read_all_stats")
+		l.logger.WarnContext(ctx, "the role cannot see the holder's details: grant it pg_read_all_stats, "+
+			"or pg_monitor if a managed server refuses that")
 	}
 }
 

@@ -34,7 +34,7 @@ func (p *program) check(ctx context.Context) int {
 		p.explain(lock, lock.WhyUnverified())
 	}
 	if p.output != "json" && slices.ContainsFunc(locks, status.Lock.LacksOnlyDetails) {
-		p.fail("check: hint: to see CLIENT, BACKEND START and HEARTBEAT AGE, grant pg_read_all_stats to the exporter's role")
+		p.fail("check: hint: to see CLIENT, BACKEND START and HEARTBEAT AGE, " + status.GrantStats)
 	}
 	if p.output != "json" && slices.ContainsFunc(locks, func(l status.Lock) bool { return l.State == status.Unheld }) {
 		p.fail("check: hint: to see which keys are held, run \"leader-exporter locks\" with the same configuration")

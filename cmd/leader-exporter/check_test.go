@@ -74,7 +74,7 @@ func TestCheckNeedsNoRightsToNameTheLeader(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_DSN", dsn)
 	code, table, problem := command(t, "check")
 	held := regexp.MustCompile(`held +\d+ +shop-api/api-1 +postgres +- +- +- +0\n`)
-	hint := regexp.MustCompile(`^leader-exporter: check: hint: .*grant pg_read_all_stats.*\n$`)
+	hint := regexp.MustCompile(`^leader-exporter: check: hint: .*grant pg_read_all_stats.* pg_monitor .*\n$`)
 	if code != exitOK || !held.MatchString(table) || !hint.MatchString(problem) {
 		t.Errorf("exit code %d\n%s%s", code, table, problem)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func TestHolderIsUnverifiedIfItsStatementsAreHidden(t *testing.T) {
 		isSuperuser     bool
 		missing, advice string
 	}{
-		"plain role": {"", false, "pg_read_all_stats", "grant pg_read_all_stats"},
+		"plain role": {"", false, "pg_read_all_stats", "or pg_monitor"},
 		"refused function": {
 			"REVOKE EXECUTE ON FUNCTION pg_stat_get_activity FROM public", false,
 			"pg_stat_get_activity", "grant EXECUTE on pg_stat_get_activity",
@@ -78,6 +79,24 @@ func TestHolderIsUnverifiedIfItsStatementsAreHidden(t *testing.T) {
 				e.awaitBody(t, "/api/v1/locks", `"unverified":`+field)
 			}
 		})
+	}
+}
+
+// On some managed servers, the administrator may grant only pg_monitor.
+func TestOneRoleOfTheAdviceCanBeGrantedOnAManagedServer(t *testing.T) {
+	db := pgtest.Database(t)
+	admin, _ := newRole(t, db, "admin")
+	watcher, dsn := newRole(t, db, "watcher")
+	execIn(t, db, "GRANT pg_monitor TO "+admin+" WITH ADMIN OPTION")
+	hold(t, db.DSN)
+	t.Setenv("LEADER_EXPORTER_DSN", dsn)
+	t.Setenv("LEADER_EXPORTER_CHECK_INTERVAL", "1h")
+	_, _, advice := command(t, "check")
+	for _, role := range regexp.MustCompile(`pg_\w+`).FindAllString(advice, -1) {
+		t.Log(role, db.Server.Exec(t.Context(), db.Name, "SET ROLE "+admin+"; GRANT "+role+" TO "+watcher))
+	}
+	if code, table, problem := command(t, "check"); advice == "" || code != exitOK || problem != "" {
+		t.Errorf("after following %q: exit code %d\n%s%s", advice, code, table, problem)
 	}
 }
 

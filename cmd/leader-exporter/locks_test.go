@@ -343,13 +343,13 @@ func TestLocksSaysWhatTheRoleCannotSee(t *testing.T) {
 			t.Errorf("exit code %d, want %s in\n%s%s", code, pattern, table, problems)
 		}
 	}
-	require(`(?s)\d+ +python-1 +postgres +- +- +- +0\n.*KEY=42 .*hint: .*CLIENT.*grant it pg_read_all_stats\n$`)
+	require(`(?s)\d+ +python-1 +postgres +- +- +- +0\n.*KEY=42 .*hint: .*CLIENT.*grant pg_read_all_stats .* pg_monitor .*\n$`)
 	for _, sql := range []string{
 		"REVOKE SELECT ON pg_roles FROM public",
 		"GRANT SELECT ON pg_roles TO public; REVOKE EXECUTE ON FUNCTION pg_get_userbyid FROM public",
 	} {
 		execIn(t, db, sql)
-		require(`(?s)'order 7' +postgres .*python-1 +postgres .*grant it pg_read_all_stats\n$`)
+		require(`(?s)'order 7' +postgres .*python-1 +postgres .*grant pg_read_all_stats .* pg_monitor .*\n$`)
 	}
 	execIn(t, db, "REVOKE EXECUTE ON FUNCTION pg_stat_get_activity, pg_prepared_xact, pg_postmaster_start_time, "+
 		"pg_is_in_recovery, pg_get_userbyid, pg_control_system FROM public")

@@ -135,7 +135,7 @@ func (r *reading) addSessions(ctx context.Context, s *session) error {
 	}
 	if slices.ContainsFunc(sessions, func(h status.Holder) bool { return !h.Visible }) {
 		r.hidden = append(r.hidden, "the role sees all locks, but not the CLIENT, BACKEND START and HEARTBEAT AGE of "+
-			"other roles: grant it pg_read_all_stats")
+			"other roles: "+status.GrantStats)
 	}
 	return err
 }

@@ -2,12 +2,16 @@ package status
 
 import "github.com/plexsphere/leader-exporter/lockwatch"
 
+// GrantStats is the advice for a role that cannot see other roles' sessions. From PostgreSQL 16 on, the administrator
+// of some managed servers may grant only pg_monitor.
+const GrantStats = "grant pg_read_all_stats to the exporter's role, or pg_monitor if a managed server refuses that"
+
 // WhyUnverified says that the holder is unverified, and how to change that. It is empty for any other holder.
 func (l Lock) WhyUnverified() string {
 	if l.Unverified == "" {
 		return ""
 	}
-	repair := "grant " + string(l.Unverified) + " to the exporter's role"
+	repair := GrantStats
 	switch l.Unverified {
 	case lockwatch.MissingFunction:
 		repair = "grant EXECUTE on " + string(l.Unverified) + " to the exporter's role"
