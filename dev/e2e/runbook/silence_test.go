@@ -1,17 +1,23 @@
 package runbook_test
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/dev/e2e/runbook"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// requireSilence runs the command against an Alertmanager. It must silence the page of one database, and no other.
+// requireSilence runs the command against an Alertmanager. It must silence the pages of one database or of one
+// deployment, and no others.
 func requireSilence(t *testing.T, command runbook.Command, values map[string]string) {
 	t.Helper()
 	url := "http://" + rig.Alertmanager(t, "{route: {receiver: nobody}, receivers: [{name: nobody}]}").Address
@@ -27,9 +33,46 @@ func requireSilence(t *testing.T, command runbook.Command, values map[string]str
 	if out, code := shell(t, t.TempDir(), "set -e\n"+script); code != 0 {
 		t.Fatal(out)
 	}
-	pgtest.Eventually(t, time.Minute, "only one page is silenced", func() (bool, string) {
+	const page = `alertname="BackgroundLeaderMissing" `
+	want := []string{page + `datname="preview" deployment="prod"`}
+	if !strings.Contains(command.Text, "datname") {
+		want = append(want, page+`datname="shop" deployment="prod"`, page+`deployment="prod"`)
+	}
+	pgtest.Eventually(t, time.Minute, "only these pages are silenced", func() (bool, string) {
 		out, _ := shell(t, t.TempDir(), amtool+" alert query --silenced --output=extended")
-		return slices.Equal(regexp.MustCompile(`alertname=.*"`).FindAllString(out, -1),
-			[]string{`alertname="BackgroundLeaderMissing" datname="preview" deployment="prod"`}), out
+		silenced := regexp.MustCompile(`alertname=.*"`).FindAllString(out, -1)
+		slices.Sort(silenced)
+		return slices.Equal(silenced, want), out
 	})
+}
+
+// The rules remember a deployment for a time, and a ticket can follow the page when that time is over.
+func TestSilenceOfARemovedDeploymentOutlastsTheRulesMemory(t *testing.T) {
+	commands, err := runbook.ReadAll(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := slices.IndexFunc(commands, func(c runbook.Command) bool { return strings.Contains(c.Text, "removed or renamed") })
+	if i < 0 {
+		t.Fatal("no runbook silences a removed deployment")
+	}
+	silence := regexp.MustCompile(`(?s)--duration=(\w+) .*alertname=~"(.*?)"`).FindStringSubmatch(commands[i].Text)
+	rules, file := filepath.Join(manual.Root(t), "deploy/prometheus/background-leader.rules.yaml"), t.TempDir()+"/test.yaml"
+	if err := os.WriteFile(file, fmt.Appendf(nil, `
+rule_files: [%q]
+evaluation_interval: 5m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="old"}', values: 1x9 stale}
+      - {series: 'leader_lock_up{deployment="old"}', values: 1x9 stale}
+    promql_expr_test:
+      - {eval_time: 1h, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: %s, expr: 'ALERTS or count_over_time(ALERTS{alertname!~%q, alertstate="firing"}[1d])'}
+`, rules, silence[1], silence[2]), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := rig.Promtool(t, "test", "rules", file); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
 }
