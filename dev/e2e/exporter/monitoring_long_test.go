@@ -30,29 +30,16 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 		}
 	}))
 	t.Cleanup(webhooks.Close)
-	edit := func(path string, changes ...string) {
-		content, err := os.ReadFile(filepath.Join(manual.Root(t), path))
-		for i := 0; i < len(changes); i += 2 {
-			pattern := regexp.MustCompile(changes[i])
-			if !pattern.Match(content) {
-				t.Fatalf("%s has no %s: %v", path, pattern, err)
-			}
-			content = pattern.ReplaceAll(content, []byte(changes[i+1]))
-		}
-		if err := os.WriteFile(filepath.Join(folder, filepath.Base(path)), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
 	commands := regexp.MustCompile(`(prometheus .*) &\n *(alertmanager .*) &`).
 		FindStringSubmatch(manual.Block(t, "sh", "alertmanager --config.file"))
 
-	edit("alerts/alertmanager.example.yml", "http://127.0.0.1:9099", webhooks.URL, "(30s|5m)\n", "200ms\n")
+	copyEdited(t, folder, "alerts/alertmanager.example.yml", "http://127.0.0.1:9099", webhooks.URL, "(30s|5m)\n", "200ms\n")
 	alertmanager := serveScript(t, folder, "exec prometheus-"+commands[2], "--cluster.listen-address=")
 	job, scraped := `  - job_name: plexsphere\n(    .*\n)+`, ""
 	if len(replicas) > 0 {
 		job, scraped = `api-1:9090.*api-3:9090`, strings.Join(replicas, `", "`)
 	}
-	edit("deploy/prometheus/prometheus.yml", job, scraped, "15s", "500ms",
+	copyEdited(t, folder, "deploy/prometheus/prometheus.yml", job, scraped, "15s", "500ms",
 		"leader-exporter:18861", exporter, "deployment: prod", "deployment: reports", "127.0.0.1:9093", alertmanager.Address)
 	rules, err := exec.CommandContext(t.Context(), "leader-exporter", "rules", "--check-interval=1s",
 		"--scrape-interval=500ms", "--evaluation-interval=500ms").Output()
@@ -63,6 +50,23 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 		t.Fatal(err)
 	}
 	return pages, serveScript(t, folder, "exec "+commands[1]).Address
+}
+
+// copyEdited copies a file of the repository into the folder, and returns its new path. The changes are pairs of a
+// pattern and its replacement.
+func copyEdited(t *testing.T, folder, path string, changes ...string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(manual.Root(t), path))
+	for i := 0; i < len(changes); i += 2 {
+		pattern := regexp.MustCompile(changes[i])
+		if !pattern.Match(content) {
+			t.Fatalf("%s has no %s: %v", path, pattern, err)
+		}
+		content = pattern.ReplaceAll(content, []byte(changes[i+1]))
+	}
+	copied := filepath.Join(folder, filepath.Base(path))
+	must(t, os.WriteFile(copied, content, 0o600))
+	return copied
 }
 
 // serveScript runs a script in the folder. Its last command gets the flags, and the one that rig.Serve adds.

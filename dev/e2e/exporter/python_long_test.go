@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -20,6 +19,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
@@ -106,6 +106,39 @@ finally:
 	})
 }
 
+func TestLongPythonExampleLeadsThroughAPoolerOnlyWithoutItsTest(t *testing.T) {
+	const refuses, leads = "connect directly", "has the lock"
+	for mode, test := range map[string]struct {
+		edits          []string
+		logs, neverLog string
+	}{
+		"transaction": {nil, refuses, leads},
+		"session":     {[]string{`if not ask\(conn, "SELECT pg_backend_pid.*`, "if False:"}, leads, refuses},
+	} {
+		t.Run(mode, func(t *testing.T) {
+			db := pgtest.Database(t)
+			pooler, err := pgbouncer.Start(t.Context(), pgbouncer.Options{Server: db.Server, Mode: mode, PoolSize: 1})
+			must(t, err)
+			t.Cleanup(func() { must(t, pooler.Close()) })
+			cmd := exec.Command(python(), copyEdited(t, t.TempDir(), "examples/python/replica.py", test.edits...))
+			cmd.Env = append(os.Environ(), "DATABASE_URL="+pooler.DSN(db.Name), "ADDRESS=localhost:0")
+			process := rig.Start(t, cmd)
+			pgtest.Eventually(t, patience, "the replica decides", func() (bool, string) {
+				return regexp.MustCompile(refuses + "|" + leads).MatchString(process.Log.String()), process.Log.String()
+			})
+			process.Stop()
+			if log := process.Log.String(); !strings.Contains(log, test.logs) || strings.Contains(log, test.neverLog) {
+				t.Errorf("want %q:\n%s", test.logs, log)
+			}
+			var timeout string
+			next := (&pgtest.DB{DSN: pooler.DSN(db.Name) + "&default_query_exec_mode=exec"}).Connect(t)
+			if must(t, next.QueryRow(t.Context(), "SHOW idle_session_timeout").Scan(&timeout)); timeout != "0" {
+				t.Errorf("the pooler's next client has the timeout %s", timeout)
+			}
+		})
+	}
+}
+
 func TestLongPythonExampleRefusesABadURLWithoutPrintingIt(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -134,25 +167,17 @@ type pythonService struct {
 func startPython(t *testing.T, checkInterval string, without ...string) *pythonService {
 	t.Helper()
 	folder := t.TempDir()
+	edits := []string{`INTERVAL = 5\.0`, "INTERVAL = 1.0"}
+	for _, pattern := range without {
+		edits = append(edits, pattern, "pass")
+	}
 	s := &pythonService{
-		server: pgtest.Cluster(t, pgserver.Options{}), program: filepath.Join(folder, "replica.py"),
+		server: pgtest.Cluster(t, pgserver.Options{}), program: copyEdited(t, folder, "examples/python/replica.py", edits...),
 		processes: map[string]*rig.Process{}, commands: map[string]*exec.Cmd{},
 	}
-	source, err := os.ReadFile(manual.Root(t) + "/examples/python/replica.py")
-	must(t, err)
-	edit := func(pattern, replacement string) {
-		if !regexp.MustCompile(pattern).Match(source) {
-			t.Fatalf("the example has no %s", pattern)
-		}
-		source = regexp.MustCompile(pattern).ReplaceAll(source, []byte(replacement))
-	}
-	edit(`INTERVAL = 5\.0`, "INTERVAL = 1.0")
-	for _, pattern := range without {
-		edit(pattern, "pass")
-	}
-	must(t, os.WriteFile(s.program, source, 0o600))
 	must(t, s.server.Exec(t.Context(), "postgres",
 		"CREATE ROLE plain LOGIN; CREATE ROLE watcher LOGIN IN ROLE pg_read_all_stats"))
+	var err error
 	s.network, err = faultproxy.Start(fmt.Sprint("127.0.0.1:", s.server.Port()))
 	must(t, err)
 	t.Cleanup(s.network.Close)
