@@ -1,35 +1,72 @@
 package alerts_test
 
 import (
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
-	"github.com/plexsphere/leader-exporter/alerts"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-func TestRecordingRuleOfTheManualLetsAnyGaugePage(t *testing.T) {
+// Each scrape job is a recipe of docs/gauge.md.
+func TestScrapeJobOfTheManualRenamesAGauge(t *testing.T) {
 	t.Parallel()
-	recorded := parseAllRules(t, manual.Block(t, "yaml", "expr: current_leader"))
-	pages := rulesFor(t, alerts.Params{}, "BackgroundLeaderMissing BackgroundLeaderMultiple")
-	runTests(t, ruleFile(t, slices.Concat(recorded, pages)), `
-rule_files: [`+shipped+`]
-evaluation_interval: 15s
-tests:
-  - interval: 1m
-    input_series:
-      - {series: 'current_leader{job="plexsphere", deployment="takeover", instance="a"}', values: 1x2 stale}
-      - {series: 'current_leader{job="plexsphere", deployment="takeover", instance="b"}', values: 0x2 1x5}
-      - {series: 'current_leader{job="plexsphere", deployment="two", instance="a"}', values: 1x8}
-      - {series: 'current_leader{job="plexsphere", deployment="two", instance="b"}', values: 0x2 1x5}
-      - {series: 'current_leader{job="plexsphere", deployment="frozen", instance="a"}', values: 1x2 stale}
-      - {series: 'current_leader{job="plexsphere", deployment="frozen", instance="b"}', values: 0x8}
-      - {series: 'current_leader{job="another", instance="c"}', values: 0x8}
-    promql_expr_test:
-      - expr: group by (deployment, alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))
-        eval_time: 8m
-        exp_samples:
-          - {labels: '{deployment="two", alertname="BackgroundLeaderMultiple"}', value: 1}
-          - {labels: '{deployment="frozen", alertname="BackgroundLeaderMissing"}', value: 1}
-`)
+	registry := prometheus.NewRegistry()
+	roles := promauto.With(registry).NewGaugeVec(prometheus.GaugeOpts{Name: "current_leader"}, []string{"role"})
+	roles.WithLabelValues("leader").Set(1)
+	roles.WithLabelValues("standby").Set(0)
+	promauto.With(registry).NewCounter(prometheus.CounterOpts{Name: "current_leader_changes_total"})
+	replica := httptest.NewServer(promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+	defer replica.Close()
+
+	rename := manual.Block(t, "yaml", "regex: current_leader")
+	_, page := manual.Page(t, rename)
+	ofRole := regexp.MustCompile("`(source_labels: .*?)` and `(regex: .*?)`").FindStringSubmatch(page)
+	config := "global: {scrape_interval: 200ms}\nscrape_configs:"
+	for job, recipe := range map[string]string{
+		"renamed": rename,
+		"copy":    rename + manual.Block(t, "yaml", "action: keep"),
+		"role":    strings.NewReplacer("source_labels: [__name__]", ofRole[1], "regex: current_leader", ofRole[2]).Replace(rename),
+	} {
+		config += fmt.Sprintf("\n- job_name: %s\n  static_configs: [{targets: [%q]}]", job, replica.Listener.Addr()) +
+			strings.ReplaceAll("\n"+recipe, "\n", "\n  ")
+	}
+	file := filepath.Join(t.TempDir(), "prometheus.yml")
+	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	server := rig.Prometheus(t, file, t.TempDir())
+	await := func(want ...string) {
+		t.Helper()
+		pgtest.Eventually(t, time.Minute, fmt.Sprint(want), func() (bool, string) {
+			answer, err := rig.Promtool(t, "query", "instant", "http://"+server.Address,
+				`label_join({__name__=~".*leader.*"}, "series", " ", "job", "__name__", "role")`)
+			var got []string
+			for _, match := range regexp.MustCompile(`series="(.*?) ?"`).FindAllStringSubmatch(answer, -1) {
+				got = append(got, match[1])
+			}
+			slices.Sort(got)
+			return err == nil && slices.Equal(got, want), fmt.Sprint(got, err)
+		})
+	}
+	await(
+		"copy plexsphere_background_leader leader", "copy plexsphere_background_leader standby",
+		"renamed current_leader_changes_total",
+		"renamed plexsphere_background_leader leader", "renamed plexsphere_background_leader standby",
+		"role current_leader standby", "role current_leader_changes_total", "role plexsphere_background_leader leader",
+	)
+	replica.Close()
+	await() // nothing repeats the last value of a dead leader
 }

@@ -7,7 +7,7 @@ SEED ?=
 
 TEST_NEEDS = go cc git postgresql pgbouncer psql prometheus promtool alertmanager amtool chromium curl
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
-PYTHON_NEEDS = psycopg prometheus_client flake8 mypy
+PYTHON_NEEDS = psycopg prometheus_client gunicorn flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.
 LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS) $(PYTHON_NEEDS)
 

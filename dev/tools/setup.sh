@@ -13,7 +13,7 @@
 #   mkdocs      MkDocs with the theme Material, for the website
 #   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks and the tests of deploy/exporters
 #   npm         for the plugin, and for the test with a service in JavaScript
-#   psycopg, prometheus_client, flake8, mypy  modules of Python, to test examples/python
+#   psycopg, prometheus_client, gunicorn, flake8, mypy  modules of Python, to test examples/python and docs/gauge.md
 #   micromamba  for dev/tools/postgres.sh and dev/tools/kubernetes.sh
 #   lintian, rpm, mmdebstrap, systemd-nspawn  to test the packages
 #
@@ -107,7 +107,7 @@ debian_packages() {
 	systemd-nspawn) echo systemd-container ;;
 	mkdocs) echo mkdocs-material ;;
 	prometheus_client) echo python3-prometheus-client ;;
-	psycopg | flake8 | mypy) echo "python3-$1" ;;
+	psycopg | gunicorn | flake8 | mypy) echo "python3-$1" ;;
 	*) echo "$1" ;;
 	esac
 }
@@ -175,7 +175,7 @@ find_missing() {
 		psql | prometheus | promtool | amtool | chromium | curl | git | npm | patroni | etcd) has "$need" && continue ;;
 		prometheus-sql-exporter | prometheus-postgres-exporter) has "$need" && continue ;;
 		lintian | rpm | mmdebstrap | systemd-nspawn) has "$need" && continue ;;
-		psycopg | prometheus_client | flake8 | mypy) has_module "$need" && continue ;;
+		psycopg | prometheus_client | gunicorn | flake8 | mypy) has_module "$need" && continue ;;
 		*) fail "unknown program \"$need\"; see the list in dev/tools/setup.sh" ;;
 		esac
 		missing="$missing${missing:+ }$need"

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -25,6 +26,9 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
+
+// The safeguards of the example.
+const heartbeat, idleTimeout = `ask\(conn, "SELECT true"\)`, `ask\(conn, "SELECT set_config.*`
 
 // Two copies of examples/python run beside the exporter, Prometheus and Alertmanager, and check once a second.
 func TestLongServiceWithOnlyTheGauge(t *testing.T) {
@@ -72,7 +76,7 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 
 	t.Run("without its safeguards, a frozen leader and two leaders page", func(t *testing.T) {
 		t.Parallel()
-		s := startPython(t, "none", `ask\(conn, "SELECT true"\)`, `ask\(conn, "SELECT set_config.*`)
+		s := startPython(t, "none", heartbeat, idleTimeout)
 		leader := s.awaitOneLeader(t, time.Time{}, 2)
 		thaw := s.freeze(t, leader)
 		s.awaitPage(t, `BackgroundLeaderMissing.*The lock is held by `+leader)
@@ -81,6 +85,8 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 		s.restartDatabase(t)
 		s.awaitPage(t, `BackgroundLeaderMultiple.*2 replicas of deployment reports`)
 	})
+
+	t.Run("workers on one port page for two leaders, and not for a takeover", testWorkersOnOnePort)
 }
 
 // The process outlives its work if it has another thread. It must not go on leading then.
@@ -163,8 +169,22 @@ type pythonService struct {
 	pages              *syncbuf.Buffer
 }
 
-// startPython gives the exporter this check interval, and removes the statements of the example that match a pattern.
+// startPython starts two replicas, and gives the exporter this check interval.
 func startPython(t *testing.T, checkInterval string, without ...string) *pythonService {
+	t.Helper()
+	s, replicas := newPython(t, without...), make([]string, 2)
+	for i := range replicas {
+		var err error
+		replicas[i], err = freeport.Address()
+		must(t, err)
+		s.start(t, replicas[i])
+	}
+	s.monitor(t, checkInterval, replicas...)
+	return s
+}
+
+// newPython starts the database, and copies the example without the statements that match a pattern.
+func newPython(t *testing.T, without ...string) *pythonService {
 	t.Helper()
 	folder := t.TempDir()
 	edits := []string{`INTERVAL = 5\.0`, "INTERVAL = 1.0"}
@@ -182,18 +202,16 @@ func startPython(t *testing.T, checkInterval string, without ...string) *pythonS
 	must(t, err)
 	t.Cleanup(s.network.Close)
 	s.dsn = "postgres://plain@" + s.network.Addr() + "/postgres"
+	return s
+}
 
-	replicas := make([]string, 2)
-	for i := range replicas {
-		replicas[i], err = freeport.Address()
-		must(t, err)
-		s.start(t, replicas[i])
-	}
+func (s *pythonService) monitor(t *testing.T, checkInterval string, replicas ...string) {
+	t.Helper()
+	folder := filepath.Dir(s.program)
 	watcher := serveScript(t, folder, fmt.Sprintf(
 		"LEADER_EXPORTER_DSN='%s' LEADER_EXPORTER_KEY=42 LEADER_EXPORTER_CHECK_INTERVAL=%s exec leader-exporter",
 		strings.Replace(s.server.DSN("postgres"), "postgres@", "watcher@", 1), checkInterval), "--poll.interval=200ms")
 	s.pages, s.prom = startMonitoring(t, folder, watcher.Address, replicas...)
-	return s
 }
 
 func (s *pythonService) start(t *testing.T, name string) {
