@@ -451,7 +451,8 @@ groups:
         expr: |
           (
             max by (deployment, loop) (
-              # LAST_PASS: The leader's last pass has failed. A replica that is gone counts for 5m, so a rollout ends nothing.
+              # LAST_PASS: The leader's last pass has failed.
+              # A replica that is gone counts for 5m, so a rollout ends nothing.
               last_over_time(plexsphere_background_loop_consecutive_failures[5m]) > 0
               unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
               # DATABASE: The database says so about a job.

@@ -34,11 +34,12 @@ func TestScrapeJobOfTheManualRenamesAGauge(t *testing.T) {
 	rename := manual.Block(t, "yaml", "regex: current_leader")
 	_, page := manual.Page(t, rename)
 	ofRole := regexp.MustCompile("`(source_labels: .*?)` and `(regex: .*?)`").FindStringSubmatch(page)
+	forRole := strings.NewReplacer("source_labels: [__name__]", ofRole[1], "regex: current_leader", ofRole[2])
 	config := "global: {scrape_interval: 200ms}\nscrape_configs:"
 	for job, recipe := range map[string]string{
 		"renamed": rename,
 		"copy":    rename + manual.Block(t, "yaml", "action: keep"),
-		"role":    strings.NewReplacer("source_labels: [__name__]", ofRole[1], "regex: current_leader", ofRole[2]).Replace(rename),
+		"role":    forRole.Replace(rename),
 	} {
 		config += fmt.Sprintf("\n- job_name: %s\n  static_configs: [{targets: [%q]}]", job, replica.Listener.Addr()) +
 			strings.ReplaceAll("\n"+recipe, "\n", "\n  ")

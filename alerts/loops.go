@@ -40,7 +40,8 @@ func loopFailing() alert {
 		outline:  "(LAST_PASS or DATABASE or MOST_PASSES or OLD_LEADER) unless PLANNED",
 		expr: "(" + indent(`
 			max by (deployment, loop) (
-			  # LAST_PASS: The leader's last pass has failed. A replica that is gone counts for $window, so a rollout ends nothing.
+			  # LAST_PASS: The leader's last pass has failed.
+			  # A replica that is gone counts for $window, so a rollout ends nothing.
 			  last_over_time(plexsphere_background_loop_consecutive_failures[$window]) > 0
 			  unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
 			  # DATABASE: The database says so about a job.

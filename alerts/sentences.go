@@ -45,8 +45,8 @@ const holderText = "\n  {{- if value . }} The lock is held by " +
 	"{{ with label `usename` . }}, user {{ . }}{{ end }}" +
 	"{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}"
 
-// waitingSentence names the replica that waits for a transaction of an earlier leader. Like a claim to lead, that counts
-// only until the replica's next scrape is due.
+// waitingSentence names the replica that waits for a transaction of an earlier leader. Like a claim to lead, that
+// counts only until the replica's next scrape is due.
 func waitingSentence(p Params, fill func(string) string) string {
 	labels := p.electionLabels()
 	return withResult(p, set("$gauge", printf(series(p, "plexsphere_background_leader_waiting", nil, labels), labels)),
@@ -74,8 +74,8 @@ func failureSentence(a alert, p Params, fill func(string) string) string {
 		" The exporter cannot ask the database (reason: {{ label `reason` . }}).")
 }
 
-// setOld sets $old to a query for those series of an exporter that are out of date. Without staleness markers, they stay
-// visible for five minutes. The command times returns a query for their timestamps. A series is out of date if:
+// setOld sets $old to a query for those series of an exporter that are out of date. Without staleness markers, they
+// stay visible for five minutes. The command times returns a query for their timestamps. A series is out of date if:
 //
 //   - an exporter has since said something about the same subject, which is a list of labels,
 //   - the latest scrape of its exporter lacks it, as when the server is down, or

@@ -79,8 +79,9 @@ func TestPanelsAddUpTheSumOfOnePort(t *testing.T) {
 	runScenarios(t, scenario{
 		name: "two leaders",
 		input: []series{
-			claim("a", "2x60"), claim("b", "0x60"), {due + `{deployment="demo",instance="a",loop="mail"}`, "0x60"},
-			lockSeries("leader_lock_led", "1x60"), lost("leader_lock_led", "0x60"), lost("leader_lock_led_seconds_total", "9x60"),
+			claim("a", "2x60"), claim("b", "0x60"), lockSeries("leader_lock_led", "1x60"),
+			{due + `{deployment="demo",instance="a",loop="mail"}`, "0x60"},
+			lost("leader_lock_led", "0x60"), lost("leader_lock_led_seconds_total", "9x60"),
 		},
 		want: map[string][]sample{
 			replicasSay: ofDemo(2), replicasLine: ofDemo(2), "deployment.json: Standbys: A": total(1),

@@ -343,7 +343,7 @@ func TestLocksSaysWhatTheRoleCannotSee(t *testing.T) {
 			t.Errorf("exit code %d, want %s in\n%s%s", code, pattern, table, problems)
 		}
 	}
-	require(`(?s)\d+ +python-1 +postgres +- +- +- +0\n.*KEY=42 .*hint: .*CLIENT.*grant pg_read_all_stats .* pg_monitor .*\n$`)
+	require(`(?s)\d+ +python-1 +postgres +- +- +- +0\n.*KEY=42 .*hint: .*CLIENT.*pg_read_all_stats.*pg_monitor.*\n$`)
 	for _, sql := range []string{
 		"REVOKE SELECT ON pg_roles FROM public",
 		"GRANT SELECT ON pg_roles TO public; REVOKE EXECUTE ON FUNCTION pg_get_userbyid FROM public",

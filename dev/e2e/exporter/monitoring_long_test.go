@@ -33,7 +33,8 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 	commands := regexp.MustCompile(`(prometheus .*) &\n *(alertmanager .*) &`).
 		FindStringSubmatch(manual.Block(t, "sh", "alertmanager --config.file"))
 
-	copyEdited(t, folder, "alerts/alertmanager.example.yml", "http://127.0.0.1:9099", webhooks.URL, "(30s|5m)\n", "200ms\n")
+	copyEdited(t, folder, "alerts/alertmanager.example.yml",
+		"http://127.0.0.1:9099", webhooks.URL, "(30s|5m)\n", "200ms\n")
 	alertmanager := serveScript(t, folder, "exec prometheus-"+commands[2], "--cluster.listen-address=")
 	job, scraped := `  - job_name: plexsphere\n(    .*\n)+`, ""
 	if len(replicas) > 0 {

@@ -3,7 +3,6 @@ package runbook_test
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,7 +56,7 @@ func TestSilenceOfARemovedDeploymentOutlastsTheRulesMemory(t *testing.T) {
 		t.Fatal("no runbook silences a removed deployment")
 	}
 	silence := regexp.MustCompile(`(?s)--duration=(\w+) .*alertname=~"(.*?)"`).FindStringSubmatch(commands[i].Text)
-	rules, file := filepath.Join(manual.Root(t), "deploy/prometheus/background-leader.rules.yaml"), t.TempDir()+"/test.yaml"
+	rules, file := manual.Root(t)+"/deploy/prometheus/background-leader.rules.yaml", t.TempDir()+"/test.yaml"
 	if err := os.WriteFile(file, fmt.Appendf(nil, `
 rule_files: [%q]
 evaluation_interval: 5m

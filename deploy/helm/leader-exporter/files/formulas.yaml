@@ -446,7 +446,8 @@ groups:
           expr: |
             (
               max by (deployment, loop) (
-                # LAST_PASS: The leader's last pass has failed. A replica that is gone counts for $(max(60 CI, 5 S)), so a rollout ends nothing.
+                # LAST_PASS: The leader's last pass has failed.
+                # A replica that is gone counts for $(max(60 CI, 5 S)), so a rollout ends nothing.
                 last_over_time(plexsphere_background_loop_consecutive_failures[$(max(60 CI, 5 S))]) > 0
                 unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
                 # DATABASE: The database says so about a job.
