@@ -13,7 +13,7 @@ groups:
       # The sum of the gauge is 0, or no leader lasts. A takeover needs up to 5 check intervals and a scrape.
       # The usual case is REPLICAS unless CLAIM. The other blocks cover what the gauge alone cannot show.
       # In short, with the names of the blocks below:
-      #   ((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT
+      #   (((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT)
       #   or CRASHES or ONE_DATABASE) unless PLANNED
       - alert: BackgroundLeaderMissing
         expr: |
@@ -33,7 +33,7 @@ groups:
                 and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 1
                 unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[2m10s]) == 1
               )
-              # NO_SERVER: It did within six hours. An exporter that has restarted without a server has no series of any lock.
+              # NO_SERVER: The exporter watched the lock within six hours, but has restarted without a server, and shows no lock.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
                 unless on (deployment, target) last_over_time(leader_lock_terms_total[2m10s])
                 unless on (deployment) plexsphere_background_leader
@@ -133,7 +133,7 @@ groups:
       - alert: BackgroundLeaderMultiple
         expr: |
           sum by (deployment, election) (max by (deployment, election, instance) (
-            # The smaller of the two values.
+            # Each counts with the smaller of its value 2m ago and its lowest value since.
             min_over_time(plexsphere_background_leader[2m]) <= last_over_time(plexsphere_background_leader[2m] offset 2m)
             or last_over_time(plexsphere_background_leader[2m] offset 2m) < min_over_time(plexsphere_background_leader[2m])
           ) >= 1) > 1
@@ -177,7 +177,8 @@ groups:
     rules:
       # The sum was 0 for a while, even between two scrapes. The subquery keeps the longest gap for 5m.
       # In short, with the names of the blocks below:
-      #   (EXPORTER_GAP or NEWEST_START - LAST_LEADER and KNOWN unless UNSCRAPED) > HANDOVER unless PLANNED
+      #   (EXPORTER_GAP or ((NEWEST_START - LAST_LEADER) and KNOWN unless UNSCRAPED))
+      #   > HANDOVER < PAGED unless PLANNED
       - alert: BackgroundLeaderGap
         expr: |
           max_over_time((
@@ -209,8 +210,10 @@ groups:
               unless min by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
                 < max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[3m10s]))
             )
-            # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-            > 5.5 < 340
+            # HANDOVER: A healthy handover is shorter.
+            > 5.5
+            # PAGED: A longer episode has paged.
+            < 340
             # PLANNED: The gap can belong to planned downtime.
             unless on (deployment) max_over_time(background_leader_planned_downtime[6m10s:15s]) == 1
           )[5m:15s])
@@ -221,7 +224,7 @@ groups:
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderGap.md
       # The sum was 2 for a while, even between two scrapes. The subquery keeps the longest overlap for 5m.
       # In short, with the names of the blocks below:
-      #   (LATE_END and RECENT and TWO_TERMS) > HANDOVER
+      #   (LATE_END and RECENT and TWO_TERMS) > HANDOVER < PAGED
       - alert: BackgroundLeaderOverlap
         expr: |
           max_over_time((
@@ -240,8 +243,10 @@ groups:
                 and last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[3m10s]) < on (deployment, election) group_left ()
                   max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[3m10s])))
             )
-            # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-            > 5.5 < 340
+            # HANDOVER: A healthy handover is shorter.
+            > 5.5
+            # PAGED: A longer episode has paged.
+            < 340
           )[5m:15s])
         labels: {severity: warning}
         annotations:
@@ -446,7 +451,7 @@ groups:
     rules:
       # Work keeps failing, according to the replicas or to the exporter. Either one is enough.
       # In short, with the names of the blocks below:
-      #   (LAST_PASS or DATABASE or MOST_PASSES or OLD_LEADER) unless PLANNED
+      #   (LAST_PASS or DATABASE or MOST_PASSES or OLD_LIBRARY) unless PLANNED
       - alert: BackgroundLoopFailing
         expr: |
           (
@@ -463,7 +468,7 @@ groups:
             or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
               > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m]))
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[2m10s])
-            # OLD_LEADER: A scraped leader lacks the first gauge. It had a failure within the hour, and no success for 10m.
+            # OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for 10m.
             or sum by (deployment, loop) (
               increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
               and plexsphere_background_loop_ticks_total
@@ -491,7 +496,7 @@ groups:
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
       # Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.
       # In short, with the names of the blocks below:
-      #   (time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE or DATABASE unless RUNNING or STANDBY)
+      #   ((time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE) or (DATABASE unless RUNNING) or STANDBY)
       #   unless CATCHING_UP unless EXPLAINED
       - alert: BackgroundLoopOverdue
         expr: |
@@ -578,7 +583,7 @@ groups:
           (
             group by (deployment, election) (max_over_time(plexsphere_background_leader[2m10s]) >= 1)
             unless sum by (deployment, election) (max by (deployment, election, instance) (
-              # The smaller of the two values.
+              # Each counts with the smaller of its value 2m ago and its lowest value since.
               min_over_time(plexsphere_background_leader[2m]) <= last_over_time(plexsphere_background_leader[2m] offset 2m)
               or last_over_time(plexsphere_background_leader[2m] offset 2m) < min_over_time(plexsphere_background_leader[2m])
             ) >= 1) > 1

@@ -81,15 +81,18 @@ func episodeAlerts() []alert {
 	const window formula = "max(10 W, 2 S + 2 L)" // outlasts the waits of Alertmanager
 	longest := func(lengths, more string) string {
 		return "max_over_time((" + indent("max by (deployment, election) ("+indent(lengths)+`)
-			# HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-			> $seconds(TH) < `+paged.seconds()+more) + ")[$window:$step])"
+			# HANDOVER: A healthy handover is shorter.
+			> $seconds(TH)
+			# PAGED: A longer episode has paged.
+			< `+paged.seconds()+more) + ")[$window:$step])"
 	}
 	return []alert{
 		{
 			name:     "BackgroundLeaderGap",
 			severity: warning,
 			comment:  "The sum was 0 for a while, even between two scrapes. The subquery keeps the longest gap for $window.",
-			outline:  "(EXPORTER_GAP or NEWEST_START - LAST_LEADER and KNOWN unless UNSCRAPED) > HANDOVER unless PLANNED",
+			outline: "(EXPORTER_GAP or ((NEWEST_START - LAST_LEADER) and KNOWN unless UNSCRAPED))\n" +
+				"> HANDOVER < PAGED unless PLANNED",
 			expr: longest("# EXPORTER_GAP: The length of a gap that the exporter has just seen end.\n"+exporterGap()+`
 				# NEWEST_START: When the newest term began, by the replicas. They also see a gap while the database is down.
 				or `+replicaGap("$(10 CI + 9 S + 4 T + L + W)"), `
@@ -104,7 +107,7 @@ func episodeAlerts() []alert {
 			name:     "BackgroundLeaderOverlap",
 			severity: warning,
 			comment:  "The sum was 2 for a while, even between two scrapes. The subquery keeps the longest overlap for $window.",
-			outline:  "(LATE_END and RECENT and TWO_TERMS) > HANDOVER",
+			outline:  "(LATE_END and RECENT and TWO_TERMS) > HANDOVER < PAGED",
 			expr:     longest(replicaOverlap(), ""),
 			window:   window,
 			summary:  "The background work of $election had several leaders for a while.",

@@ -10,7 +10,7 @@ func lastingClaims() string {
 	since := `min_over_time(plexsphere_background_leader[` + window + `])`
 	then := `last_over_time(plexsphere_background_leader[` + window + `] offset ` + window + `)`
 	return `sum by (deployment, election) (max by (deployment, election, instance) (
-		  # The smaller of the two values.
+		  # Each counts with the smaller of its value ` + window + ` ago and its lowest value since.
 		  ` + since + ` <= ` + then + `
 		  or ` + then + ` < ` + since + `
 		) >= 1)`

@@ -37,7 +37,7 @@ func loopFailing() alert {
 		name:     "BackgroundLoopFailing",
 		severity: warning,
 		comment:  "Work keeps failing, according to the replicas or to the exporter. Either one is enough.",
-		outline:  "(LAST_PASS or DATABASE or MOST_PASSES or OLD_LEADER) unless PLANNED",
+		outline:  "(LAST_PASS or DATABASE or MOST_PASSES or OLD_LIBRARY) unless PLANNED",
 		expr: "(" + indent(`
 			max by (deployment, loop) (
 			  # LAST_PASS: The leader's last pass has failed.
@@ -51,7 +51,7 @@ func loopFailing() alert {
 			or sum by (deployment, loop) (`+passes(failed, "$window")+`)
 			  > sum by (deployment, loop) (`+passes(succeeded, "$window")+`)
 			unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[$recent])
-			# OLD_LEADER: A scraped leader lacks the first gauge. It had a failure within the hour, and no success for $wait.
+			# OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for $wait.
 			or sum by (deployment, loop) (
 			  `+passes(failed, "1h:1m")+` > 0
 			  and plexsphere_background_loop_ticks_total
@@ -92,7 +92,7 @@ func loopOverdue() alert {
 		name:     "BackgroundLoopOverdue",
 		severity: warning,
 		comment:  "Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.",
-		outline: "(time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE or DATABASE unless RUNNING or STANDBY)\n" +
+		outline: "((time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE) or (DATABASE unless RUNNING) or STANDBY)\n" +
 			"unless CATCHING_UP unless EXPLAINED",
 		expr: "(" + indent("time() - min by (deployment, loop) ("+indent(`
 			# LEADER_DUE: When the work became due, according to the leader.

@@ -28,7 +28,7 @@ const unled = `
 	    and on (deployment, instance, target) last_over_time(leader_lock_up[$recent]) == 1
 	    unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[$recent]) == 1
 	  )
-	  # NO_SERVER: It did within six hours. An exporter that has restarted without a server has no series of any lock.
+	  # NO_SERVER: The exporter watched the lock within six hours, but has restarted without a server, and shows no lock.
 	  or 0 * last_over_time(` + terms + `[6h])
 	    unless on (deployment, target) last_over_time(leader_lock_terms_total[$recent])
 	    unless on (deployment) plexsphere_background_leader
@@ -109,7 +109,7 @@ func missing() alert {
 		severity: critical,
 		comment: "The sum of the gauge is 0, or no leader lasts. A takeover needs up to 5 check intervals and a scrape.\n" +
 			"The usual case is REPLICAS unless CLAIM. The other blocks cover what the gauge alone cannot show.",
-		outline: "((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT\n" +
+		outline: "(((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT)\n" +
 			"or CRASHES or ONE_DATABASE) unless PLANNED",
 		expr: "(max by (deployment, election) (" + indent(unled+`
 			# CRASHES: No leader has lasted `+survival.text()+` within the last $window. The value is -1.

@@ -10,7 +10,7 @@ import (
 
 // An outline names the blocks in their order, each after the operator with which it begins.
 func TestExpressionsFollowTheirOutlines(t *testing.T) {
-	const operator, name = `(?:(or|and|unless|-|>) )?`, `([A-Z_]{5,})`
+	const operator, name = `(?:(or|and|unless|[-<>]) \(*)?`, `([A-Z_]{5,})`
 	inOutline := regexp.MustCompile(operator + name)
 	inExpression := regexp.MustCompile(`# ` + name + `:.*\n(?: *#.*\n)*[ )]*` + operator)
 	p := Params{}.withDefaults()

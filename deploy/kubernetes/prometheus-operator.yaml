@@ -82,7 +82,7 @@ spec:
                 and on (deployment, instance, target) last_over_time(leader_lock_up[1m10s]) == 1
                 unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[1m10s]) == 1
               )
-              # NO_SERVER: It did within six hours. An exporter that has restarted without a server has no series of any lock.
+              # NO_SERVER: The exporter watched the lock within six hours, but has restarted without a server, and shows no lock.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
                 unless on (deployment, target) last_over_time(leader_lock_terms_total[1m10s])
                 unless on (deployment) plexsphere_background_leader
@@ -171,7 +171,7 @@ spec:
             `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
         expr: |
           sum by (deployment, election) (max by (deployment, election, instance) (
-            # The smaller of the two values.
+            # Each counts with the smaller of its value 1m ago and its lowest value since.
             min_over_time(plexsphere_background_leader[1m]) <= last_over_time(plexsphere_background_leader[1m] offset 1m)
             or last_over_time(plexsphere_background_leader[1m] offset 1m) < min_over_time(plexsphere_background_leader[1m])
           ) >= 1) > 1
@@ -256,8 +256,10 @@ spec:
               unless min by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
                 < max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]))
             )
-            # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-            > 5.5 < 220
+            # HANDOVER: A healthy handover is shorter.
+            > 5.5
+            # PAGED: A longer episode has paged.
+            < 220
             # PLANNED: The gap can belong to planned downtime.
             unless on (deployment) max_over_time(background_leader_planned_downtime[3m40s:8s]) == 1
           )[5m:8s])
@@ -295,8 +297,10 @@ spec:
                 and last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s]) < on (deployment, election) group_left ()
                   max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[1m40s])))
             )
-            # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-            > 5.5 < 220
+            # HANDOVER: A healthy handover is shorter.
+            > 5.5
+            # PAGED: A longer episode has paged.
+            < 220
           )[5m:8s])
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -630,7 +634,7 @@ spec:
             or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
               > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m]))
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[1m10s])
-            # OLD_LEADER: A scraped leader lacks the first gauge. It had a failure within the hour, and no success for 10m.
+            # OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for 10m.
             or sum by (deployment, loop) (
               increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
               and plexsphere_background_loop_ticks_total
@@ -738,7 +742,7 @@ spec:
           (
             group by (deployment, election) (max_over_time(plexsphere_background_leader[1m10s]) >= 1)
             unless sum by (deployment, election) (max by (deployment, election, instance) (
-              # The smaller of the two values.
+              # Each counts with the smaller of its value 1m ago and its lowest value since.
               min_over_time(plexsphere_background_leader[1m]) <= last_over_time(plexsphere_background_leader[1m] offset 1m)
               or last_over_time(plexsphere_background_leader[1m] offset 1m) < min_over_time(plexsphere_background_leader[1m])
             ) >= 1) > 1

@@ -8,7 +8,7 @@ groups:
         # The sum of the gauge is 0, or no leader lasts. A takeover needs up to 5 check intervals and a scrape.
         # The usual case is REPLICAS unless CLAIM. The other blocks cover what the gauge alone cannot show.
         # In short, with the names of the blocks below:
-        #   ((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT
+        #   (((REPLICAS or VANISHED or NO_HOLDER or NO_SERVER) unless CLAIM unless ROLLOUT)
         #   or CRASHES or ONE_DATABASE) unless PLANNED
         - alert: BackgroundLeaderMissing
           expr: |
@@ -28,7 +28,7 @@ groups:
                   and on (deployment, instance, target) last_over_time(leader_lock_up[$(2 S + T)]) == 1
                   unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[$(2 S + T)]) == 1
                 )
-                # NO_SERVER: It did within six hours. An exporter that has restarted without a server has no series of any lock.
+                # NO_SERVER: The exporter watched the lock within six hours, but has restarted without a server, and shows no lock.
                 or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
                   unless on (deployment, target) last_over_time(leader_lock_terms_total[$(2 S + T)])
                   unless on (deployment) plexsphere_background_leader
@@ -128,7 +128,7 @@ groups:
         - alert: BackgroundLeaderMultiple
           expr: |
             sum by (deployment, election) (max by (deployment, election, instance) (
-              # The smaller of the two values.
+              # Each counts with the smaller of its value $(max(2 S, S + 3 T)) ago and its lowest value since.
               min_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))]) <= last_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))] offset $(max(2 S, S + 3 T)))
               or last_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))] offset $(max(2 S, S + 3 T))) < min_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))])
             ) >= 1) > 1
@@ -172,7 +172,8 @@ groups:
       rules:
         # The sum was 0 for a while, even between two scrapes. The subquery keeps the longest gap for $(max(10 W, 2 S + 2 L)).
         # In short, with the names of the blocks below:
-        #   (EXPORTER_GAP or NEWEST_START - LAST_LEADER and KNOWN unless UNSCRAPED) > HANDOVER unless PLANNED
+        #   (EXPORTER_GAP or ((NEWEST_START - LAST_LEADER) and KNOWN unless UNSCRAPED))
+        #   > HANDOVER < PAGED unless PLANNED
         - alert: BackgroundLeaderGap
           expr: |
             max_over_time((
@@ -204,8 +205,10 @@ groups:
                 unless min by (deployment, election) (plexsphere_background_leader_clock_timestamp_seconds)
                   < max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[$(3 S + T)]))
               )
-              # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-              > $seconds(TH) < $seconds(10 CI + 3 S + 2 T + L + W)
+              # HANDOVER: A healthy handover is shorter.
+              > $seconds(TH)
+              # PAGED: A longer episode has paged.
+              < $seconds(10 CI + 3 S + 2 T + L + W)
               # PLANNED: The gap can belong to planned downtime.
               unless on (deployment) max_over_time(background_leader_planned_downtime[$(10 CI + 5 S + 2 T):$(0.25 S)]) == 1
             )[$(max(10 W, 2 S + 2 L)):$(0.25 S)])
@@ -216,7 +219,7 @@ groups:
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderGap.md
         # The sum was 2 for a while, even between two scrapes. The subquery keeps the longest overlap for $(max(10 W, 2 S + 2 L)).
         # In short, with the names of the blocks below:
-        #   (LATE_END and RECENT and TWO_TERMS) > HANDOVER
+        #   (LATE_END and RECENT and TWO_TERMS) > HANDOVER < PAGED
         - alert: BackgroundLeaderOverlap
           expr: |
             max_over_time((
@@ -235,8 +238,10 @@ groups:
                   and last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[$(3 S + T)]) < on (deployment, election) group_left ()
                     max by (deployment, election) (last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[$(3 S + T)])))
               )
-              # HANDOVER: A healthy handover is shorter. The second limit leaves out an episode that has paged.
-              > $seconds(TH) < $seconds(10 CI + 3 S + 2 T + L + W)
+              # HANDOVER: A healthy handover is shorter.
+              > $seconds(TH)
+              # PAGED: A longer episode has paged.
+              < $seconds(10 CI + 3 S + 2 T + L + W)
             )[$(max(10 W, 2 S + 2 L)):$(0.25 S)])
           labels: {severity: warning}
           annotations:
@@ -441,7 +446,7 @@ groups:
       rules:
         # Work keeps failing, according to the replicas or to the exporter. Either one is enough.
         # In short, with the names of the blocks below:
-        #   (LAST_PASS or DATABASE or MOST_PASSES or OLD_LEADER) unless PLANNED
+        #   (LAST_PASS or DATABASE or MOST_PASSES or OLD_LIBRARY) unless PLANNED
         - alert: BackgroundLoopFailing
           expr: |
             (
@@ -458,7 +463,7 @@ groups:
               or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[$(max(60 CI, 5 S))]))
                 > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[$(max(60 CI, 5 S))]))
               unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[$(2 S + T)])
-              # OLD_LEADER: A scraped leader lacks the first gauge. It had a failure within the hour, and no success for $(max(120 CI, 10 S)).
+              # OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for $(max(120 CI, 10 S)).
               or sum by (deployment, loop) (
                 increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
                 and plexsphere_background_loop_ticks_total
@@ -486,7 +491,7 @@ groups:
             runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopFailing.md
         # Work is due, but no pass starts, or each is cut short, according to the replicas or to the exporter.
         # In short, with the names of the blocks below:
-        #   (time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE or DATABASE unless RUNNING or STANDBY)
+        #   ((time() - min(LEADER_DUE or TICKER_DUE) - RUN_TIME > GRACE) or (DATABASE unless RUNNING) or STANDBY)
         #   unless CATCHING_UP unless EXPLAINED
         - alert: BackgroundLoopOverdue
           expr: |
@@ -573,7 +578,7 @@ groups:
             (
               group by (deployment, election) (max_over_time(plexsphere_background_leader[$(2 S + T)]) >= 1)
               unless sum by (deployment, election) (max by (deployment, election, instance) (
-                # The smaller of the two values.
+                # Each counts with the smaller of its value $(max(2 S, S + 3 T)) ago and its lowest value since.
                 min_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))]) <= last_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))] offset $(max(2 S, S + 3 T)))
                 or last_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))] offset $(max(2 S, S + 3 T))) < min_over_time(plexsphere_background_leader[$(max(2 S, S + 3 T))])
               ) >= 1) > 1
