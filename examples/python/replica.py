@@ -43,7 +43,7 @@ class Election:
     def campaign(self, conn: psycopg.Connection[tuple[object, ...]]) -> None:
         if not ask(conn, "SELECT pg_backend_pid() = %s", conn.info.backend_pid):
             raise OSError("a pooler or proxy answers, which can give all replicas the lock: connect directly. "
-                          "Remove this test only if yours keeps one session for each client, as in session mode")
+                          "If yours keeps one session for each client, you can remove the test of pg_backend_pid()")
         # If this process freezes or its machine fails, the server ends the session, which frees the lock.
         ask(conn, "SELECT set_config('idle_session_timeout', %s, false) <> ''", f"{4 * INTERVAL}s")
         while not ask(conn, "SELECT pg_try_advisory_lock(%s)", KEY):

@@ -18,38 +18,17 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// workerApp takes part in the election of the example, under its process id. The gauge comes from the manual.
-const workerApp = `
-import os, threading, time, replica
-from prometheus_client import CollectorRegistry, Gauge, make_wsgi_app, multiprocess
-%s
-election = replica.Election(os.environ["DATABASE_URL"], str(os.getpid()))
-
-def work():
-    while True:
-        leader.set(election.leads())
-        time.sleep(0.1)
-
-for task in election.run, work:
-    threading.Thread(target=task, daemon=True).start()
-registry = CollectorRegistry()
-multiprocess.MultiProcessCollector(registry)
-app = make_wsgi_app(registry)
-`
-
 // Three workers of gunicorn follow docs/gauge.md, up to its test. They do not notice a lost connection.
 func testWorkersOnOnePort(t *testing.T) {
 	t.Parallel()
 	s := newPython(t, heartbeat, idleTimeout)
 	address, err := freeport.Address()
 	must(t, err)
-	cmd := exec.Command(python(), "-m", "gunicorn", "--workers=3", "--bind="+address, "app:app")
+	cmd := exec.Command(python(), "-m", "gunicorn", "--workers=3", "--bind="+address, "app:metrics")
 	cmd.Dir, cmd.Env = filepath.Dir(s.program),
 		append(os.Environ(), "DATABASE_URL="+s.dsn, "PROMETHEUS_MULTIPROC_DIR="+t.TempDir())
-	for name, source := range map[string]string{
-		"app.py":           fmt.Sprintf(workerApp, manual.Block(t, "python", "multiprocess_mode")),
-		"gunicorn.conf.py": manual.Block(t, "python", "child_exit"),
-	} {
+	for name, text := range map[string]string{"app.py": "multiprocess_mode", "gunicorn.conf.py": "child_exit"} {
+		source := regexp.MustCompile(`(?m)^   `).ReplaceAllString(manual.Block(t, "python", text), "") // it is in a list
 		must(t, os.WriteFile(filepath.Join(cmd.Dir, name), []byte(source), 0o600))
 	}
 	rig.Start(t, cmd)
@@ -60,10 +39,10 @@ func testWorkersOnOnePort(t *testing.T) {
 	awaitLeader := func(except string) string {
 		answer := s.await(t, fmt.Sprintf(`leader_lock_holder_info{application_name!=%q}
 			and on () leader_lock_term_age_seconds > 15 and on () count(%s) == 1 and on () %[2]s == 1`, except, query))
-		return regexp.MustCompile(`"application_name":"(\d+)"`).FindStringSubmatch(answer)[1]
+		return regexp.MustCompile(`"application_name":"([^"]+)"`).FindStringSubmatch(answer)[1]
 	}
 	first := awaitLeader("")
-	pid, err := strconv.Atoi(first)
+	pid, err := strconv.Atoi(first[strings.LastIndex(first, "-")+1:])
 	must(t, err)
 	must(t, syscall.Kill(pid, syscall.SIGKILL))
 	awaitLeader(first)
