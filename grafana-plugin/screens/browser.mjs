@@ -18,6 +18,11 @@ async function bundle() {
     outdir: '/',
     bundle: true,
     external: ['monaco-editor'], // no panel needs the code editor, which is large
+    // @grafana/scenes imports files without their extension, and names of a newer router that variables do not need.
+    alias: {
+      '@grafana/schema/dist': inPackage('@grafana/schema/dist').path,
+      'react-router-dom': inPackage('react-router-dom/index.js').path,
+    },
     write: false,
     logLevel: 'error',
     define: { 'process.env.NODE_ENV': '"production"', 'process.env': '{}', global: 'window' },
@@ -25,6 +30,7 @@ async function bundle() {
   return Object.fromEntries(outputFiles.map(({ path, text }) => [path, { body: text }]));
 }
 
+const variable = /\$\{[^}]+\}|\$[a-z]\w*/g;
 const inPackage = (file) => ({ path: join(root, 'node_modules', file) });
 const inter = (weight) => inPackage(`@fontsource/inter/files/inter-latin-${weight}-normal.woff2`);
 const html = '<!doctype html><meta charset="utf-8"><link rel="stylesheet" href="page.css"><body><script src="page.js">';
@@ -32,6 +38,9 @@ const html = '<!doctype html><meta charset="utf-8"><link rel="stylesheet" href="
 /**
  * openBrowser starts Chromium, whose clock stands still at this time, in seconds. draw takes panels that have their
  * answers in the property frames. It returns what they show as shown, and the illegible texts as faults.
+ *
+ * open opens a dashboard at an address, and refresh refreshes it. The function source answers the queries of its
+ * variables. Both return the dashboard with the variables replaced, and set address to what a reload would open.
  */
 export async function openBrowser(time, theme = 'dark') {
   const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
@@ -54,7 +63,21 @@ export async function openBrowser(time, theme = 'dark') {
   page.on('pageerror', (error) => errors.push(error));
   await page.clock.setFixedTime(1000 * time);
   await page.goto(`http://localhost/#${theme}`);
+  let opened, offer;
+  await page.exposeFunction('offer', (query, range) => offer(query, range));
+  async function replaced(change, source) {
+    offer = source;
+    const names = [...new Set(opened.match(variable))];
+    const { address, values } = await page.evaluate((given) => globalThis.variables(...given), [change, names]);
+    const text = opened.replace(variable, (name) => JSON.stringify(values[name]).slice(1, -1));
+    return { ...JSON.parse(text), address };
+  }
   return {
+    open(board, address, source) {
+      opened = JSON.stringify(board);
+      return replaced({ list: board.templating.list, time: board.time, address }, source);
+    },
+    refresh: (source) => replaced('refresh', source),
     async draw(panels) {
       const result = await page.evaluate((given) => globalThis.draw?.(given), panels);
       if (errors.length > 0) {

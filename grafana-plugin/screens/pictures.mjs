@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { firstScreen, openBrowser } from './browser.mjs';
 import { deployment, from, never, until } from './deployment.mjs';
-import { answer, now } from './prometheus.mjs';
+import { answer, now, variablesOf } from './prometheus.mjs';
 import { manyBroken, states } from './states.mjs';
 
 const [folder, theme, state] = process.argv.slice(2);
@@ -53,7 +53,8 @@ if (state === 'many broken') {
 const browser = await openBrowser(epoch + end, theme);
 for (const [name, input] of Object.entries(inputs)) {
   const board = JSON.parse(readFileSync(`../dashboards/${name}.json`, 'utf8'));
-  const [panels] = answer([firstScreen(board)], input.map(onLaterClock), { end, step: 30, epoch });
+  const opened = await browser.open(board, `/d/${board.uid}`, variablesOf(input, end));
+  const [panels] = answer([firstScreen(opened)], input.map(onLaterClock), { end, step: 30, epoch });
   const { faults } = await browser.draw(panels);
   await browser.save(join(folder, `dashboard-${name}.png`));
   assert.deepEqual(faults, []);

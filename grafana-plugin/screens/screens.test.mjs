@@ -15,7 +15,8 @@ const golden = (name) => read(`pkg/plugin/testdata/${name}.golden`).frames;
 const display = async (panel, frames) => (await browser.draw([{ ...panel, frames }])).shown[panel.title];
 
 async function open(titles, input, hasRules = false) {
-  const [shown] = await show([allPanels(boards[0]).filter(({ title }) => titles.includes(title))], input, { hasRules });
+  const panels = allPanels(boards[0]).filter(({ title }) => titles.includes(title));
+  const [shown] = await show([{ ...boards[0], panels }], input, { hasRules });
   return titles.map((title) => shown[title]);
 }
 
@@ -25,6 +26,7 @@ test('each job has one row, with the worst verdict of two exporters', async () =
   const [rows] = await open(
     ['Scheduled jobs'],
     [
+      ...deployment(),
       ...job('ok'),
       ...moved(job('overdue'), 'instance="exporter"', 'instance="second"'),
       ...moved(job('failing'), 'schemaname="public"', 'schemaname="other"'),
@@ -51,8 +53,8 @@ test('a query of your own adds a line to the problems', async () => {
   const input = [...deployment(), series('outbox_unsent_messages', { deployment: 'prod' }, 5000)];
   const withQuery = (board, legendFormat) => {
     const panel = firstScreen(board).find(({ title }) => title === 'Problems');
-    const query = { ...panel.targets[0], refId: 'Z', expr: expr.replace('$deployment', 'prod'), legendFormat };
-    return [{ ...panel, targets: [...panel.targets, query] }];
+    const query = { ...panel.targets[0], refId: 'Z', expr, legendFormat };
+    return { ...board, panels: [{ ...panel, targets: [...panel.targets, query] }] };
   };
   const lists = [
     withQuery(boards[0], 'The outbox is full'),
@@ -105,6 +107,7 @@ test('failures are not green, and numbers are not rounded away', async () => {
   const [results, loops, polls] = await open(
     ['Passes per minute', 'Passes of each loop', 'Failed polls per minute'],
     [
+      ...deployment(),
       ...['ok', 'error', 'panic', 'lost'].flatMap((result) => [passes('a', result, 0), passes('b', result, 749.5)]),
       counter('leader_exporter_poll_failures_total', { reason: 'auth', target: 'db' }, 1),
     ]

@@ -1,4 +1,5 @@
-// Draws both first screens in each state, with the shipped rules and without them.
+// Draws both first screens in each state, with the shipped rules and without them. show opens them by their address and
+// by an alert's link, and judges them again after a refresh and a reload.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
@@ -8,7 +9,7 @@ import { boards, cells, show } from './drawing.mjs';
 import { series } from './prometheus.mjs';
 import { healthy, manyBroken, states } from './states.mjs';
 
-const screens = boards.map(firstScreen);
+const screens = boards.map((board) => ({ ...board, panels: firstScreen(board) }));
 const more = 'more under "All deployments"';
 
 // texts returns the lines of a list, all of which must have this colour. An empty list says so without a colour.
@@ -100,7 +101,8 @@ test("the fleet's table has one row for an election with holders in several data
 test('pages come before tickets', async () => {
   const alert = (name, severity) =>
     series('ALERTS', { deployment: 'prod', alertname: `BackgroundLeader${name}`, alertstate: 'firing', severity }, 1);
-  const shown = await show(screens, [alert('Gap', 'warning'), alert('Missing', 'critical')], { hasRules: false });
+  const input = [...deployment(), alert('Gap', 'warning'), alert('Missing', 'critical')];
+  const shown = await show(screens, input, { hasRules: false });
   assert.deepEqual(describe(shown).alerts, ['BackgroundLeaderMissing', 'BackgroundLeaderGap']);
 });
 
@@ -121,7 +123,7 @@ test('a list says that it is cut only if it is', async () => {
   const alert = (loop) =>
     series('ALERTS', { deployment: 'prod', alertname: 'BackgroundLoopFailing', alertstate: 'firing', loop }, 1);
   for (const loops of ['abc', 'abcd']) {
-    const [one] = await show([screens[0]], [...loops].map(alert), { hasRules: false });
+    const [one] = await show([screens[0]], [...deployment(), ...[...loops].map(alert)], { hasRules: false });
     assert.deepEqual(
       texts(one['Firing alerts'], 'red'),
       cut(
@@ -133,7 +135,7 @@ test('a list says that it is cut only if it is', async () => {
   const tenants = [...'abcde'].flatMap((name) => deployment({ terms: { [name]: [0, 999] }, datname: name }));
   const [one] = await show(
     [screens[0]],
-    tenants.filter((each) => each.series.includes('datname')),
+    [series('leader_lock_up', { deployment: 'prod' }, 1), ...tenants.filter((each) => each.series.includes('datname'))],
     { hasRules: false }
   );
   assert.deepEqual(texts(one.Leader, 'plain'), [...'abcd', 'more in "Current term"']);

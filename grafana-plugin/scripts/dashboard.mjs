@@ -252,7 +252,7 @@ const variable = (name, label, kind, filters) => ({
   includeAll: true,
   allValue: '__all__', // a list of all names would not fit into the name of a channel
   current: { text: ['All'], value: ['$__all'] },
-  refresh: 2,
+  refresh: 1, // only on load: a refresh would drop a selected database while its server is down
   sort: 1,
 });
 
@@ -269,7 +269,13 @@ export function dashboard() {
     time: { from: 'now-6h', to: 'now' },
     templating: {
       list: [
-        { type: 'datasource', name: 'datasource', label: 'Data source', query: 'plexsphere-leader-datasource' },
+        {
+          type: 'datasource',
+          name: 'datasource',
+          label: 'Data source',
+          query: 'plexsphere-leader-datasource',
+          current: { text: 'default', value: 'default' }, // otherwise, Grafana takes the first by name
+        },
         variable('target', 'Target', 'targets', {}),
         variable('database', 'Database', 'databases', { targets: ['$target'] }),
         variable('lock', 'Lock', 'locks', { targets: ['$target'], databases: ['$database'] }),

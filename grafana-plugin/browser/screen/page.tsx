@@ -9,6 +9,7 @@ import { bars } from './charts';
 import { prepare, theme, type Panel, type Prepared } from './fields';
 import { Screen } from './panels';
 import { illegible, paint, readGraph, readStat, readTable } from './read';
+import { variables } from './variables';
 
 const root = createRoot(document.body.appendChild(document.createElement('div')));
 let screens = 0;
@@ -72,4 +73,4 @@ async function draw(given: Panel[]) {
   return { shown, faults };
 }
 
-Object.assign(window, { draw });
+Object.assign(window, { draw, variables });
