@@ -27,11 +27,11 @@ function service(name, terms, more) {
   return deployment({ end, labels: { deployment: name }, terms: Object.fromEntries(pods), ...more });
 }
 
-// Two handovers, a gap of five minutes, and an overlap of four.
+// A gap of five minutes, and an overlap of four. The two handovers fall between scrapes, so the lines do not dip.
 const shop = service(
   'shop',
-  { x2x: until(500), k8p: [502, 1100], w7t: [1400, 2300], r2d: [2060, 3000], m4h: from(3002) },
-  { jobs: { backup: 'running', invoices: 'failing', newsletter: 'ok' } }
+  { x2x: until(500), k8p: [502, 1100], w7t: [1400, 2300], r2d: [2060, 3005], m4h: from(3007) },
+  { jobs: { backup: 'running', invoices: 'ok', newsletter: 'ok' } }
 );
 const inputs = {
   deployment: shop,
