@@ -168,6 +168,10 @@ components:
         target: {type: string}
         labels: {$ref: "#/components/schemas/Labels"}
         datname: {type: string, description: The database. Omitted while the target does not answer.}
+        last_datnames:
+          type: array
+          items: {type: string}
+          description: While datname is omitted, the databases that earlier polls found or the configuration names.
         lock: {type: string}
         key: {type: string, description: "The key of the lock: a pair such as 1886156915/1, or a bigint."}
         verdict:

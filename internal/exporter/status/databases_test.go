@@ -1,6 +1,8 @@
 package status_test
 
 import (
+	"io"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -49,6 +51,29 @@ func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 		}
 		if diff := cmp.Diff(tc.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestTargetThatIsDownNamesItsLastDatabases(t *testing.T) {
+	states := []lockwatch.LockState{
+		{Datname: "app", Lock: "leader", Terms: 1}, {Datname: "postgres", Lock: "leader"}, {Datname: "x", Lock: "other"},
+	}
+	for name, tc := range map[string]struct {
+		databases []string
+		states    []lockwatch.LockState
+		want      []string
+	}{
+		"never polled":         {nil, nil, nil},
+		"never polled, listed": {[]string{"new", "*", "app"}, nil, []string{"app", "new"}},
+		"that of the DSN":      {nil, states[1:], []string{"postgres"}},
+		"all":                  {[]string{"*"}, states, []string{"app"}},
+		"listed":               {[]string{"app", "new"}, states[:1], []string{"app", "new"}},
+	} {
+		target := status.Target{Locks: []lockwatch.Lock{{Name: "leader", Databases: tc.databases}}}
+		locks := target.LockStates(lockwatch.Snapshot{Err: io.EOF, Locks: tc.states})
+		if len(locks) != 1 || locks[0].Datname != "" || !slices.Equal(locks[0].LastDatnames, tc.want) {
+			t.Errorf("%s: %#v; want one lock with the last databases %q", name, locks, tc.want)
 		}
 	}
 }

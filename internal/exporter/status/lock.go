@@ -39,6 +39,8 @@ type Lock struct {
 	Unverified lockwatch.Missing `json:"unverified,omitempty"`
 	// HeldElsewhere has other databases of the server in which the same key is held. Empty unless State is Unheld.
 	HeldElsewhere []string `json:"held_elsewhere,omitempty"`
+	// LastDatnames has the databases in which the lock is watched, as far as they are known. Empty unless Datname is.
+	LastDatnames []string `json:"last_datnames,omitempty"`
 	// HeldAs is a held key of the other kind with the same numbers in pg_locks. Empty unless State is Unheld.
 	HeldAs string     `json:"-"`
 	Error  string     `json:"error,omitempty"`
@@ -107,13 +109,18 @@ func (t Target) LockStates(s lockwatch.Snapshot) []Lock {
 	}
 	if reason != "" {
 		for _, lock := range t.Locks {
-			locks = append(locks, t.unknownLock(s, lock, "", reason))
+			unknown := t.unknownLock(s, lock, "", reason)
+			unknown.LastDatnames = t.lastDatnames(lock, s.Locks)
+			locks = append(locks, unknown)
 		}
 		return locks
 	}
+	polled := slices.DeleteFunc(slices.Clone(s.Locks), func(state lockwatch.LockState) bool {
+		return !state.Known && !state.HolderGone && !state.Expired // the last poll did not find its database
+	})
 	for _, lock := range t.Locks {
 		found := make(map[string]bool)
-		for _, state := range t.relevantStates(lock, s.Locks) {
+		for _, state := range t.relevantStates(lock, polled) {
 			found[state.Datname] = true
 			if !state.Known {
 				reason := "the holder is gone, and the next one is not known yet"
@@ -134,14 +141,26 @@ func (t Target) LockStates(s lockwatch.Snapshot) []Lock {
 	return locks
 }
 
-// relevantStates returns the states of a lock in the databases that the last poll found. If the lock is watched in all
-// databases, most of them have nothing to do with it. Once a session has held the lock in one of them, only those
-// databases count. The watcher forgets that when the exporter restarts, but a missing leader must not vanish then. So
-// the history counts too.
+// lastDatnames returns the databases that earlier polls found for a lock, and those that the configuration names.
+func (t Target) lastDatnames(lock lockwatch.Lock, states []lockwatch.LockState) []string {
+	names := slices.DeleteFunc(slices.Clone(lock.Databases), func(name string) bool {
+		return name == lockwatch.AllDatabases
+	})
+	for _, state := range t.relevantStates(lock, states) {
+		names = append(names, state.Datname)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// relevantStates returns those of the states that belong to a lock. If the lock is watched in all databases, most of
+// them have nothing to do with it. Once a session has held the lock in one of them, only those databases count. The
+// watcher forgets that when the exporter restarts, but a missing leader must not vanish then. So the history counts
+// too.
 func (t Target) relevantStates(lock lockwatch.Lock, states []lockwatch.LockState) []lockwatch.LockState {
 	var known, used []lockwatch.LockState
 	for _, state := range states {
-		if !state.Known && !state.HolderGone && !state.Expired || state.Lock != lock.Name {
+		if state.Lock != lock.Name {
 			continue
 		}
 		known = append(known, state)
