@@ -43,6 +43,9 @@ type Lock struct {
 	// LeaderlessSince is since when each poll has seen that nobody leads, by the exporter's clock. Older exporters never
 	// set it.
 	LeaderlessSince *time.Time `json:"leaderless_since"`
+	// LastDatnames has the databases of the lock while Datname is empty, as far as the exporter knows them. Older
+	// exporters never set it.
+	LastDatnames []string `json:"last_datnames"`
 }
 
 // Leads reports whether the lock has a holder that leads, according to the exporter. Every doubt except [Unexpected]

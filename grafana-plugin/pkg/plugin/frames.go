@@ -210,6 +210,23 @@ func statsFrame(locks []exporter.Lock, stat string) *data.Frame {
 	return frame
 }
 
+// inLastDatabases repeats each lock of a target that is down for each of its last databases that the query selects.
+// With other labels than before, Grafana would resolve a firing alert and start another.
+func inLastDatabases(locks []exporter.Lock, selected []string) (named []exporter.Lock) {
+	for _, lock := range locks {
+		if len(lock.LastDatnames) == 0 {
+			named = append(named, lock)
+		}
+		for _, datname := range lock.LastDatnames {
+			if len(selected) == 0 || slices.Contains(selected, datname) {
+				lock.Datname = datname
+				named = append(named, lock)
+			}
+		}
+	}
+	return named
+}
+
 // leaders returns the number of leaders, or nil if it is unknown.
 func leaders(lock exporter.Lock) *float64 {
 	switch {

@@ -107,7 +107,7 @@ func (d *Datasource) stats(ctx context.Context, q query) (data.Frames, error) {
 	if err != nil {
 		return nil, err
 	}
-	frame := statsFrame(answer.Locks, q.Stat)
+	frame := statsFrame(inLastDatabases(answer.Locks, q.Databases), q.Stat)
 	frame.Meta.ExecutedQueryString = q.executedQuery("api/v1/locks")
 	frame.AppendNotices(targetNotices(answer.Targets)...)
 	return data.Frames{frame}, nil

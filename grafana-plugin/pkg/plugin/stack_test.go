@@ -67,7 +67,7 @@ func startStack() (stop func(), err error) {
 			return nil, fmt.Errorf("go %v: %w\n%s", args, err, out)
 		}
 	}
-	end, err := startPostgres()
+	end, err := startPostgres("pg")
 	if err != nil {
 		remove()
 		return nil, err
@@ -75,7 +75,8 @@ func startStack() (stop func(), err error) {
 	return func() { end(); remove() }, nil
 }
 
-func startPostgres() (stop func(), err error) {
+// startPostgres starts a server with this name. Before that, it creates the empty files in its data directory.
+func startPostgres(name string, files ...string) (stop func(), err error) {
 	folders, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if path, err := exec.LookPath("initdb"); err == nil {
 		folders = append(folders, filepath.Dir(path))
@@ -86,8 +87,8 @@ func startPostgres() (stop func(), err error) {
 	if len(folders) == 0 {
 		return nil, errors.New("no PostgreSQL server found: run dev/tools/setup.sh postgresql")
 	}
-	bin, data := folders[len(folders)-1], filepath.Join(stack.folder, "pg")
-	if err := os.Mkdir(data, 0o700); err != nil {
+	bin, data := folders[len(folders)-1], filepath.Join(stack.folder, name)
+	if err := errors.Join(os.RemoveAll(data), os.Mkdir(data, 0o700)); err != nil {
 		return nil, err
 	}
 	attr := &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
@@ -101,6 +102,11 @@ func startPostgres() (stop func(), err error) {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("initdb: %w\n%s", err, out)
 	}
+	for _, file := range files {
+		if err := os.WriteFile(filepath.Join(data, file), nil, 0o666); err != nil {
+			return nil, err
+		}
+	}
 	server := exec.Command(filepath.Join(bin, "postgres"), "-D", data, "-k", data, "-c", "fsync=off", "-c",
 		"listen_addresses=")
 	server.SysProcAttr, server.Dir = attr, "/"
@@ -110,7 +116,7 @@ func startPostgres() (stop func(), err error) {
 	}
 	stop = func() { _ = server.Process.Signal(syscall.SIGQUIT); _ = server.Wait() }
 	for end := time.Now().Add(deadline); ; time.Sleep(20 * time.Millisecond) {
-		if out, err := psql("postgres", "SELECT 1"); err == nil {
+		if out, err := exec.Command("psql", "-Xc", "SELECT 1", dsnOf(name, "postgres")).CombinedOutput(); err == nil {
 			return stop, nil
 		} else if time.Now().After(end) {
 			stop()
@@ -138,8 +144,10 @@ func runAsPostgres(attr *syscall.SysProcAttr, folder string) error {
 }
 
 // dsn returns a connection string for the unix socket. So the tests need no free port.
-func dsn(database string) string {
-	return fmt.Sprintf("postgres://postgres@/%s?host=%s", database, url.QueryEscape(filepath.Join(stack.folder, "pg")))
+func dsn(database string) string { return dsnOf("pg", database) }
+
+func dsnOf(server, database string) string {
+	return fmt.Sprintf("postgres://postgres@/%s?host=%s", database, url.QueryEscape(filepath.Join(stack.folder, server)))
 }
 
 func psql(database, sql string) (string, error) {

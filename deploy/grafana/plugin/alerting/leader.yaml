@@ -1,0 +1,35 @@
+# Pages without Prometheus. It needs the plugin and ../datasources/leader.yaml. Fill in the three names below, which
+# are those of the demo, and copy this file to /etc/grafana/provisioning/alerting. The table "Who leads" of the
+# plugin's dashboard shows your names. With a name that the exporter does not have, the rule pages for good.
+apiVersion: 1
+groups:
+  - name: leader
+    folder: Leaders
+    interval: 30s
+    rules:
+      - uid: leader-missing
+        title: No leader
+        condition: B
+        for: 2m
+        noDataState: Alerting # the exporter cannot see the lock
+        execErrState: Alerting # Grafana cannot ask the exporter
+        labels: {severity: critical}
+        annotations:
+          summary: Nobody leads, or it is unknown who does
+          description: >-
+            For two minutes, no replica has led, or the exporter could not tell. The dashboard "Leaders" shows the
+            cause. This rule sees only the lock, so it cannot see a second leader.
+        data:
+          - refId: A
+            datasourceUid: leader
+            relativeTimeRange: {from: 60, to: 0}
+            model:
+              refId: A
+              queryType: stats
+              stat: leaders
+              targets: [demo] # the primary, not a hot standby; "default" if the exporter has no configuration file
+              databases: [plexsphere] # the database of your replicas, also if the exporter watches all databases
+              locks: [background-leader] # the lock that a leader keeps, not one that is taken for each run
+          - refId: B
+            datasourceUid: __expr__
+            model: {refId: B, type: math, expression: $A < 1}

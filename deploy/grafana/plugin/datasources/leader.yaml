@@ -1,0 +1,10 @@
+# The data source of the plugin. Install the plugin, set the url of your exporter, and copy this file to
+# /etc/grafana/provisioning/datasources.
+apiVersion: 1
+datasources:
+  - name: Leader
+    type: plexsphere-leader-datasource
+    uid: leader
+    access: proxy
+    url: http://leader-exporter:18861
+    # secureJsonData: {bearerToken: $LEADER_TOKEN} # $$ is a literal $
