@@ -166,10 +166,12 @@ bench-go: bin/benchstat ## Run the Go benchmarks; to compare two results, use bi
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -run '^$$' -bench . -benchmem $(PLUGIN_PACKAGES)
 
 .PHONY: pictures
-pictures: ## Make the pictures of the status page and the dashboards in docs/images
-	@dev/tools/setup.sh go postgresql chromium promtool npm
+pictures: ## Make the pictures of the status page and the dashboards
+	@dev/tools/setup.sh go postgresql psql chromium promtool npm
 	@$(MAKE) --silent $(PLUGIN)/node_modules/.package-lock.json
 	@cd $(PLUGIN) && node screens/pictures.mjs ../docs/images
+	@DASHBOARD_PICTURE=$(CURDIR)/$(PLUGIN)/dashboard.png $(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -count=1 \
+		-run '^TestDashboardCutsNoNames$$' ./pkg/plugin
 	@LEADER_EXPORTER_ARTEFACTS=$(CURDIR)/docs/images $(GO) -C dev test -count=1 \
 		-run '^TestStatusPage(InEachState|ShowsJobs)$$' ./e2e/exporter
 

@@ -129,21 +129,29 @@ test("the plugin's dashboard lists faults first, and gives each holder a colour"
 test("the plugin's dashboard colours the state of each job, and shows names as they are", async () => {
   const panel = firstScreen(dashboard()).find(({ title }) => title === 'Jobs');
   const rows = await display(panel, golden('jobs'));
-  assert.deepEqual(cells(rows, 'name', 'state', 'replica', 'paused_until').split('; '), [
-    'invoices, failing (red), api-3, -',
-    '<b>x</b>, interrupted (red), 1e3, -',
-    '007, overdue (red), -, -',
-    'mail, paused (orange), -, 2262-01-01 00:00:00',
-    'backup, running (blue), api-3, -',
-    'cleanup, ok (green), api-1, -',
-    'digest, of a newer exporter (grey), -, -',
+  assert.deepEqual(cells(rows, 'Job', 'State', 'Paused until').split('; '), [
+    'invoices, failing (red), -',
+    '<b>x</b>, interrupted (red), -',
+    '007, overdue (red), -',
+    'mail, paused (orange), 2262-01-01 00:00:00',
+    'backup, running (blue), -',
+    'cleanup, ok (green), -',
+    'digest, of a newer exporter (grey), -',
   ]);
 });
 
-test("the plugin's dashboard is legible", async () => {
-  const panels = firstScreen(dashboard()).map((panel) => ({ ...panel, frames: golden(panel.targets[0].queryType) }));
-  const { faults } = await browser.draw(panels);
+test("the plugin's dashboard is legible, and each column has a title", async () => {
+  const [events] = golden('events'); // it has no rows, because they arrive through Grafana Live
+  events.data.values = [[0], ['lock'], ['eu'], ['plexsphere'], ['background-leader'], ['unheld']];
+  const panels = allPanels(dashboard()).flatMap((panel) => {
+    const [{ queryType }] = panel.targets;
+    return queryType === 'stats' ? [] : { ...panel, frames: queryType === 'events' ? [events] : golden(queryType) };
+  });
+  const { shown, faults } = await browser.draw(panels);
   assert.deepEqual(faults, ['Jobs: "of a newer exporter" is cut off']); // no real state is so long
+  for (const { title } of panels.filter(({ type }) => type === 'table')) {
+    assert.match(Object.keys(shown[title][0]).join(), /^([A-Z][a-z ]+,?)+$/);
+  }
 });
 
 // This includes the tables that no test draws.

@@ -52,7 +52,7 @@ async function main() {
   await writeFile('dist/plugin.json', manifest.replace('%VERSION%', version).replace('%TODAY%', time));
   await writeFile('dist/dashboards/leaders.json', `${JSON.stringify(dashboard(), null, 2)}\n`);
   await cp('src/img', 'dist/img', { recursive: true });
-  for (const name of ['README.md', 'CHANGELOG.md', 'LICENSE', 'query-editor.png']) {
+  for (const name of ['README.md', 'CHANGELOG.md', 'LICENSE', 'dashboard.png', 'query-editor.png']) {
     await cp(name, `dist/${name}`);
   }
 }

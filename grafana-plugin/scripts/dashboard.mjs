@@ -5,52 +5,51 @@ const filter = { targets: ['$target'], databases: ['$database'], locks: ['$lock'
 const query = (queryType, more = {}) => ({ refId: 'A', datasource, queryType, ...filter, ...more });
 
 const faultsFirst = { id: 'sortBy', options: { sort: [{ field: 'leads', desc: true }] } }; // Grafana: true < false
-const table = { custom: { filterable: true, minWidth: 130 } }; // with 150 pixels, tables would scroll sideways
+const table = { custom: { minWidth: 130 } }; // with 150 pixels, tables would scroll sideways
 const override = (name, id, value) => ({ matcher: { id: 'byName', options: name }, properties: [{ id, value }] });
-// The columns of a table, each with its width in pixels. 0 means a share of the remaining width.
-const columns = (widths) => ({
-  transformations: [{ id: 'filterFieldsByName', options: { include: { names: Object.keys(widths) } } }],
-  overrides: Object.entries(widths)
-    .filter(([, width]) => width > 0)
-    .map(([name, width]) => override(name, 'custom.width', width)),
-});
+const only = (names) => ({ id: 'filterFieldsByName', options: { include: { names } } });
+// The columns of a table in their order, each with its title and its width in pixels. The one without a width takes the
+// rest, and wraps. If several wrapped, Grafana would make some rows too low.
+function columns(all) {
+  const byName = (value) => Object.fromEntries(Object.keys(all).map((name, i) => [name, value(name, i)]));
+  const options = { indexByName: byName((_, i) => i), renameByName: byName((name) => all[name][0]) };
+  return {
+    transformations: [only(Object.keys(all)), { id: 'organize', options }],
+    overrides: Object.entries(all).map(([name, [, width]]) =>
+      width ? override(name, 'custom.width', width) : override(name, 'custom.wrapText', true)
+    ),
+  };
+}
+const lockColumns = { target: ['Target', 120], datname: ['Database', 165], lock: ['Lock', 195] };
 const currentColumns = columns({
-  target: 100,
-  datname: 100,
-  lock: 170,
-  verdict: 90,
-  holder: 0,
-  term_start: 170,
-  waiters: 90,
-  error: 0,
-  leads: 70,
-  doubt: 100,
-  unverified: 140,
+  ...lockColumns,
+  leads: ['Leads', 80],
+  state: ['State'],
+  term_start: ['Held since', 190],
+  waiters: ['Waiting', 72],
 });
 const termColumns = columns({
-  start: 170,
-  end: 170,
-  seconds: 90,
-  ongoing: 80,
-  holder: 0,
-  client_addr: 130,
-  target: 110,
-  datname: 110,
-  lock: 220,
+  start: ['Start', 190],
+  end: ['End', 190],
+  duration: ['Duration', 90],
+  ongoing: ['Ongoing', 80],
+  holder: ['Holder'],
+  client_addr: ['Address', 130],
+  ...lockColumns,
 });
 const jobColumns = columns({
-  name: 0,
-  state: 100,
-  failures: 90,
-  last_success: 158,
-  next_due: 158,
-  paused_until: 158,
-  replica: 110,
-  target: 80,
-  datname: 100,
-  schema: 90,
-  lock: 140,
+  name: ['Job'],
+  state: ['State', 95],
+  failures: ['Failures', 72],
+  last_success: ['Last success', 158],
+  next_due: ['Next due', 158],
+  paused_until: ['Paused until', 158],
+  target: ['Target', 90],
+  datname: ['Database', 110],
+  lock: lockColumns.lock,
+  schema: ['Schema', 72],
 });
+const eventColumns = columns({ time: ['Time', 190], event: ['Event', 120], ...lockColumns, text: ['Change'] });
 const stat = {
   graphMode: 'none',
   reduceOptions: { calcs: ['last'], fields: '', values: false },
@@ -65,7 +64,7 @@ const panels = {
     title: 'Leader',
     description: 'The holder of each lock at the last refresh, if it leads. Faults come first.',
     targets: [query('current')],
-    transformations: [faultsFirst, ...columns({ target: 0, datname: 0, lock: 0, leader: 0 }).transformations],
+    transformations: [faultsFirst, only(['target', 'datname', 'lock', 'leader'])],
     fieldConfig: {
       defaults: { unit: 'string', noValue: 'unknown', color: { mode: 'fixed', fixedColor: '#8e8e8e' } },
       overrides: [
@@ -98,22 +97,9 @@ const panels = {
     targets: [query('current', { live: true })],
     fieldConfig: {
       defaults: { unit: 'none', ...table },
-      overrides: [
-        ...['verdict', 'leads', 'unverified'].map((name) =>
-          override(name, 'custom.cellOptions', { type: 'color-text' })
-        ),
-        override('unverified', 'color', { mode: 'fixed', fixedColor: 'orange' }),
-        ...currentColumns.overrides,
-      ],
+      overrides: [override('leads', 'custom.cellOptions', { type: 'color-text' }), ...currentColumns.overrides],
     },
-    transformations: [
-      faultsFirst,
-      ...currentColumns.transformations,
-      {
-        id: 'organize',
-        options: { indexByName: { target: 0, datname: 1, lock: 2, leads: 3, verdict: 4, doubt: 5, unverified: 6 } },
-      },
-    ],
+    transformations: [faultsFirst, ...currentColumns.transformations],
     options: { showHeader: true },
   },
   timeline: {
@@ -235,8 +221,9 @@ const panels = {
     title: 'Changes',
     description: 'Changes since you opened this panel. It stays empty without a connection to Grafana Live.',
     targets: [query('events')],
-    fieldConfig: { defaults: { unit: 'none', ...table }, overrides: [] },
-    options: { showHeader: true, sortBy: [{ displayName: 'time', desc: true }] },
+    fieldConfig: { defaults: { unit: 'none', ...table }, overrides: eventColumns.overrides },
+    transformations: eventColumns.transformations,
+    options: { showHeader: true, sortBy: [{ displayName: 'Time', desc: true }] },
   },
 };
 

@@ -76,6 +76,7 @@ func currentFrame(locks []exporter.Lock) *data.Frame {
 		column("leader", locks, leaderName),
 		withConfig(column("unverified", locks, func(l exporter.Lock) string { return l.Unverified }), "", "",
 			"The grant or setting that the exporter lacks to verify the holder"),
+		withConfig(column("state", locks, stateOf), "", "", "The verdict, the holder and the cause of a fault, in words"),
 	)
 	return warnOfUnverified(frame, locks)
 }

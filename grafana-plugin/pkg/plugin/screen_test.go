@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -38,9 +40,9 @@ var sharedScreen = sync.OnceValues(func() (*screen, error) {
 	return s, s.printed.Decode(&s.queries)
 })
 
-// openDashboard returns a function that refreshes the plugin's dashboard for one database. Its result has the words and
-// colours of each panel, as Grafana's components draw them.
-func openDashboard(t *testing.T, url, database string) (refresh func() map[string]string) {
+// openDashboard returns a function that refreshes the plugin's dashboard for some databases. Its result has the words
+// and colours of each panel, as Grafana's components draw them.
+func openDashboard(t *testing.T, url string, databases ...string) (refresh func() map[string]string) {
 	t.Helper()
 	s, err := sharedScreen()
 	if err != nil {
@@ -50,7 +52,8 @@ func openDashboard(t *testing.T, url, database string) (refresh func() map[strin
 	return func() (shown map[string]string) {
 		answers := make(map[string]backend.DataResponse)
 		for title, q := range s.queries {
-			answers[title] = ask(t, d, q.QueryType, fmt.Sprintf(`{"stat": %q, "databases": [%q]}`, q.Stat, database), recent())
+			query, _ := json.Marshal(map[string]any{"stat": q.Stat, "databases": databases})
+			answers[title] = ask(t, d, q.QueryType, string(query), recent())
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -81,25 +84,26 @@ func TestDashboardInEachState(t *testing.T) {
 	}
 
 	release := acquireLock(t, database, "api/a")
-	expect("healthy, or work overdue", "a (green) | yes (green), held (plain) | a (blue) | 1 (green) | 1 (plain)")
+	expect("healthy, or work overdue", "a (green) | yes (green), held by a | a (blue) | 1 (green) | 1 (plain)")
 	release()
 	expect("gap, or leader without the lock",
-		"no leader (red) | no (red), unheld (red) | no leader (red) | 0 (red) | 0 (red)")
+		"no leader (red) | no (red), unheld | no leader (red) | 0 (red) | 0 (red)")
 
 	release = acquireLock(t, database, "psql")
-	expect("psql as holder", "no leader (red) | no (red), held (plain) | no leader (red) | 0 (red) | 1 (plain)")
+	expect("psql as holder", "no leader (red) | no (red), held by psql, which does not lead (no_replica) | "+
+		"no leader (red) | 0 (red) | 1 (plain)")
 	release()
 	p.await(t, "")
 
 	acquireWith(t, "pg_try_advisory_lock_shared", database, "api/a")
 	acquireWith(t, "pg_try_advisory_lock_shared", database, "api/b")
-	expect("overlap", "several holders (red) | no (red), multiple (red) | several holders (red) | 0 (red) | 2 (red)")
+	expect("overlap", "several holders (red) | no (red), multiple | several holders (red) | 0 (red) | 2 (red)")
 
 	if out, err := psql("postgres", "DROP DATABASE "+database+" WITH (FORCE)"); err != nil {
 		t.Fatal(err, out)
 	}
 	expect("database down",
-		"unknown (grey) | unknown (grey), unknown (grey) | unknown (grey) | unknown (grey) | unknown (grey)")
+		"unknown (grey) | unknown (grey), unknown | unknown (grey) | unknown (grey) | unknown (grey)")
 	p.stop()
 	expect("deployment vanished", "unknown (grey) |  |  | unknown (grey) | unknown (grey)")
 }
@@ -117,7 +121,7 @@ func TestDashboardIsNotGreenForAnUnverifiedHolder(t *testing.T) {
 	eventually(t, func() (bool, any) {
 		shown := refresh()
 		got := strings.Join([]string{shown["Leader"], shown["Who leads"], shown["Leaders now"]}, " | ")
-		return got == "a (unverified) (orange) | yes (plain), held (plain), pg_read_all_stats (orange) | "+
+		return got == "a (unverified) (orange) | yes (plain), held by a (unverified without pg_read_all_stats) | "+
 			"1, unverified (orange)", got
 	})
 	eventually(t, func() (bool, any) {
@@ -125,4 +129,16 @@ func TestDashboardIsNotGreenForAnUnverifiedHolder(t *testing.T) {
 		got := fmt.Sprint(message, ask(t, d, "current", `{}`, recent()).Frames[0].Meta.Notices)
 		return strings.Count(got, "Unverified holders: 1. Grant pg_read_all_stats to the exporter's role.") == 2, got
 	})
+}
+
+// "make pictures" saves this screen for the README.
+func TestDashboardCutsNoNames(t *testing.T) {
+	url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.ServeFile(w, r, "testdata/screen.json")
+	}))
+	shown := openDashboard(t, url, "shop", "billing", "plexsphere")()
+	isCut := regexp.MustCompile(`(Leader|Who leads|Jobs): `).MatchString(shown["illegible"])
+	if isCut || !strings.Contains(shown["Jobs"], "sse-signing-key-rotation: ok") {
+		t.Errorf("the dashboard shows %q", shown)
+	}
 }
