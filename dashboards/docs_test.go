@@ -2,6 +2,7 @@ package dashboards_test
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"regexp"
 	"slices"
@@ -86,5 +87,48 @@ func TestFolderHasNoOtherJSON(t *testing.T) {
 	slices.Sort(found)
 	if !slices.Equal(found, []string{"deployment.json", "fleet.json"}) {
 		t.Errorf("JSON files %q", found)
+	}
+}
+
+// The plugin's rule must find its data source, in the demo too. The demo's Grafana must find the files that it mounts.
+func TestGrafanaFilesFitTogether(t *testing.T) {
+	const folder = "../deploy/grafana/"
+	type source struct{ Name, Type, UID string }
+	type content struct {
+		Datasources []source
+		Providers   []struct{ Options struct{ Path string } }
+		Services    struct{ Grafana struct{ Volumes []string } }
+	}
+	read := func(path string) (text string, parsed content) {
+		file, err := os.ReadFile(folder + path)
+		if err := errors.Join(err, yaml.Unmarshal(file, &parsed)); err != nil {
+			t.Fatalf("%s: %v", path, err)
+		}
+		return string(file), parsed
+	}
+	_, prometheus := read("provisioning/datasources/prometheus.yaml")
+	_, plugin := read("plugin/datasources/leader.yaml")
+	_, demo := read("demo/datasources.yaml")
+	if want := slices.Concat(prometheus.Datasources, plugin.Datasources); !slices.Equal(demo.Datasources, want) {
+		t.Errorf("the demo has the data sources %v; want %v", demo.Datasources, want)
+	}
+	rule, _ := read("plugin/alerting/leader.yaml")
+	if uid := plugin.Datasources[0].UID; !strings.Contains(rule, "datasourceUid: "+uid+"\n") {
+		t.Errorf("the rule does not ask the data source %s", uid)
+	}
+	_, provider := read("provisioning/dashboards/leader-exporter.yaml")
+	_, compose := read("demo/compose.yaml")
+	provided := 0
+	for _, volume := range compose.Services.Grafana.Volumes {
+		from, to, _ := strings.Cut(volume, ":")
+		if _, err := os.Stat(folder + "demo/" + from); err != nil && !strings.Contains(from, "/dist") { // make builds dist
+			t.Error(err)
+		}
+		if strings.HasPrefix(to, provider.Providers[0].Options.Path+"/") {
+			provided++
+		}
+	}
+	if provided != 3 {
+		t.Errorf("the provider finds %d dashboards; want 3", provided)
 	}
 }

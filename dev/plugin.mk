@@ -33,7 +33,7 @@ plugin: $(PLUGIN)/node_modules/.package-lock.json ## Build the Grafana plugin in
 # Builds the plugin only for this machine, because each platform takes minutes. The linter runs go vet.
 .PHONY: test-plugin
 test-plugin: ## Build and test the Grafana plugin, and test what all dashboards show
-	@dev/tools/setup.sh promtool chromium
+	@dev/tools/setup.sh go cc npm postgresql psql promtool chromium
 	@dev/tools/timed.sh "$@ npm ci" $(MAKE) $(PLUGIN)/node_modules/.package-lock.json
 	@dev/tools/timed.sh "$@ frontend" $(MAKE) plugin-frontend
 	@dev/tools/timed.sh "$@ package" $(MAKE) plugin-package
@@ -51,3 +51,22 @@ plugin-package:
 plugin-backend:
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -shuffle=on -count=1 $(PLUGIN_PACKAGES)
 	$(PLUGIN_ENV) CGO_ENABLED=1 $(GO) -C $(PLUGIN) test -race -vet=off -shuffle=on -count=1 $(PLUGIN_RACE)
+
+COMPOSE = docker compose --file deploy/grafana/demo/compose.yaml
+
+# Everything is built first. Otherwise, Grafana's rule would page for an exporter that is still being compiled.
+.PHONY: demo-grafana
+demo-grafana: ## Run the demo with Grafana, the dashboards and the plugin; needs Docker on Linux
+	@[ "$$(uname)" = Linux ] && docker compose version >/dev/null && docker info >/dev/null || \
+		{ echo "$@ needs Linux, a running Docker and its plugin Compose. make demo needs none of them." >&2; exit 1; }
+	@dev/tools/setup.sh go npm
+	@$(MAKE) -s build plugin PLUGIN_MACHINES=linux/$$($(GO) env GOARCH)
+	@trap '$(COMPOSE) down --volumes' EXIT; trap 'exit 130' HUP INT TERM; $(COMPOSE) up --detach && \
+		echo "Grafana: http://127.0.0.1:23000/dashboards, with the user admin and the password admin" && \
+		$(MAKE) demo DEMO_FLAGS='$(DEMO_FLAGS) --port-base=20000'
+
+# dev/testgrafana/main.go lists the variables to set. The pictures are written to .cache/grafana.
+.PHONY: test-grafana
+test-grafana: ## Check the dashboards and the plugin's rule on the Grafana server at GRAFANA_URL, and take pictures
+	@dev/tools/setup.sh go $(if $(GRAFANA_URL),chromium)
+	@$(GO) -C dev run ./testgrafana

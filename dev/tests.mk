@@ -224,12 +224,6 @@ test-compat: bin/apidiff ## Check that the API, commands, metrics and history of
 
 ##@ Runs that CI does not make
 
-# Set GRAFANA_URL, GRAFANA_USER, GRAFANA_PASSWORD, LEADER_EXPORTER_URL and PROMETHEUS_URL. The Grafana server must be
-# able to reach the last two, and must have the plugin installed. The pictures are written to .cache/grafana.
-.PHONY: test-grafana
-test-grafana: ## Check the dashboards on the Grafana server at GRAFANA_URL, and take pictures of them
-	@$(GO) -C dev run ./testgrafana
-
 # As in: make proof DSN=postgres://me@db.example/scratch PROOF_FLAGS=--handovers=100
 PROOF_FLAGS ?=
 

@@ -2,10 +2,10 @@
 //
 // It opens each dashboard in two themes and three widths. It waits until each panel has received its own data. Then it
 // looks for errors, and for mistakes that Grafana does not report, such as "0+" instead of a word. The pictures are
-// written to .cache/grafana, or to LEADER_EXPORTER_ARTEFACTS.
+// written to .cache/grafana, or to LEADER_EXPORTER_ARTEFACTS. It also checks that the plugin's rule sees a leader.
 //
 // Set these environment variables: GRAFANA_URL, GRAFANA_USER (default: admin), GRAFANA_PASSWORD, LEADER_EXPORTER_URL
-// and PROMETHEUS_URL. The Grafana server must be able to reach the last two, and must have the plugin installed.
+// and PROMETHEUS_URL. The Grafana server must be able to reach the last two, and must have the plugin and its rule.
 // Without GRAFANA_URL, the program prints a message and exits with 0.
 package main
 
@@ -73,7 +73,7 @@ func check(ctx context.Context, env func(string) string, root string, out io.Wri
 		}
 	}
 	folder := cmp.Or(env("LEADER_EXPORTER_ARTEFACTS"), filepath.Join(root, ".cache", "grafana"))
-	return inspect(ctx, server, root, folder, out)
+	return errors.Join(server.checkRule(ctx), inspect(ctx, server, root, folder, out))
 }
 
 // inspect checks the settings of the data source, and each dashboard in all variants. It saves the pictures in folder.
