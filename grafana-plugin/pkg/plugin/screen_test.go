@@ -127,7 +127,8 @@ func TestDashboardIsNotGreenForAnUnverifiedHolder(t *testing.T) {
 	eventually(t, func() (bool, any) {
 		_, message := health(t, d)
 		got := fmt.Sprint(message, ask(t, d, "current", `{}`, recent()).Frames[0].Meta.Notices)
-		return strings.Count(got, "Unverified holders: 1. Grant pg_read_all_stats to the exporter's role.") == 2, got
+		const notice = "Unverified holders: 1. Grant pg_read_all_stats or pg_monitor to the exporter's role."
+		return strings.Count(got, notice) == 2, got
 	})
 }
 

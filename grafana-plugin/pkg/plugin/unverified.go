@@ -22,7 +22,7 @@ func unverifiedHolders(locks []exporter.Lock) (texts []string) {
 		}
 	}
 	repairs := map[string]string{
-		"pg_read_all_stats":    "Grant pg_read_all_stats to the exporter's role",
+		"pg_read_all_stats":    "Grant pg_read_all_stats or pg_monitor to the exporter's role",
 		"pg_stat_get_activity": "Grant EXECUTE on pg_stat_get_activity to the exporter's role",
 		"track_activities":     "Turn on track_activities for their sessions",
 	}
