@@ -32,6 +32,7 @@ nav:
       - kubernetes.md
       - exporter.md
       - alerts.md
+      - alert-limits.md
       - alert-reference.md
       - dashboards.md
       - jobs.md

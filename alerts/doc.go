@@ -70,7 +70,7 @@
 //
 // # Limits
 //
-// docs/alerts.md lists the blind spots that operators need to know. These remain:
+// docs/alerts.md and docs/alert-limits.md list the blind spots that operators need to know. These remain:
 //
 //   - A Ticker forgets its last success at a restart, so BackgroundLoopOverdue searches the last 26 hours for it, at
 //     one sample a minute. It can miss a success in a replica's last minute, and then fires although the work was done.

@@ -148,7 +148,7 @@ func TestLongStartsFireNoAlert(t *testing.T) {
 	})
 }
 
-// docs/alerts.md says from which length such an overlap is certain to outlast the group_wait of Alertmanager.
+// docs/alert-limits.md says from which length such an overlap is certain to outlast the group_wait of Alertmanager.
 func TestLongOverlapOfReplicasWithOnlyTheGaugePages(t *testing.T) {
 	t.Parallel()
 	var stories []story

@@ -67,7 +67,7 @@ func TestLongPageOutlastsARestartOfTheExporter(t *testing.T) {
 				name: "it stops beside an old primary", world: restarting(span{later, forever}, healthy, oldPrimary),
 				must: lasts(exporterDown, 12*minute), may: []string{targetDown},
 			},
-			// docs/alerts.md names this limit.
+			// docs/alert-limits.md names this limit.
 			{
 				name: "it restarts on a standby", world: restarting(quickly, standby),
 				must: map[string]span{missing: {begins + wait, later}, onStandby: {19 * minute, forever}},
