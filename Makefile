@@ -15,7 +15,7 @@ LDFLAGS := -X github.com/prometheus/common/version.Version=$(VERSION)
 # Runs a command and prints how long it took: @$(TIMED) command
 TIMED = dev/tools/timed.sh $@
 
-# "make test" leaves out the two folders of dev that take minutes to compile.
+# "make test-strict" leaves out the two folders of dev that take minutes to compile.
 DEV_QUICK = $(patsubst dev/%/,./%/...,$(filter-out dev/bench/ dev/release/ dev/tools/,$(wildcard dev/*/)))
 
 include dev/tests.mk dev/plugin.mk dev/release/release.mk
@@ -44,8 +44,13 @@ build: ## Build the commands into bin/
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
 
 .PHONY: test
-test: ## Run go vet and the quick tests
-	+@$(call in_order,test-setup test-quick)
+test: test-setup ## Run the quick tests of the main module
+	@$(TIMED) $(GO) $(TEST) -p 3 -parallel 3 -shuffle=on ./...
+
+.PHONY: test-strict
+test-strict: ## Run the race detector, go vet, the check of the manifests and the quick tests in dev
+	@dev/tools/setup.sh $(STRICT_NEEDS)
+	+@$(TIMED) $(MAKE) -j 2 $(STRICT_PARTS)
 
 # Run a separate make for each part, because golangci-lint cannot run twice at the same time.
 .PHONY: lint lint-root lint-dev lint-plugin lint-rules-3 lint-workflows lint-python
@@ -102,7 +107,7 @@ bin/benchstat: dev/tools/go.mod dev/tools/go.sum
 
 .PHONY: setup
 setup: ## Install the programs that tests and demo need (as root), or list them
-	@dev/tools/setup.sh $(TEST_NEEDS) $(LONG_NEEDS)
+	@dev/tools/setup.sh $(STRICT_NEEDS) $(LONG_NEEDS)
 	@dev/tools/kubernetes.sh >/dev/null
 
 .PHONY: clean

@@ -1,11 +1,12 @@
-# The tests. CI runs "make test", "make lint" and "make test-long", which together run each kind of check once.
+# The tests. CI runs "make test", "make test-strict", "make lint" and "make test-long", which together run every check.
 
 # Duration of "make chaos" and "make chaos-simulated". To repeat a run, set SEED to the value that it printed.
 SECONDS ?= 60
 HOURS ?= 1000
 SEED ?=
 
-TEST_NEEDS = go cc git postgresql pgbouncer psql prometheus promtool alertmanager amtool chromium curl
+TEST_NEEDS = go postgresql pgbouncer promtool alertmanager amtool curl
+STRICT_NEEDS = $(TEST_NEEDS) cc git psql prometheus chromium
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
 PYTHON_NEEDS = psycopg prometheus_client gunicorn flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.
@@ -51,10 +52,13 @@ test-setup:
 test-long-setup:
 	@$(TIMED) $(MAKE) setup
 
+# Two of these run at a time. More would not be faster on two processors, and would make tests miss their time limits.
+STRICT_PARTS = test-unit test-manifests test-vet test-dev
+
+# The tests of "make test" and "make test-strict", but each only once.
 .PHONY: test-quick
-# More parts at once would not be faster on two processors, and would make tests miss their time limits.
 test-quick:
-	+@$(TIMED) $(MAKE) -j 2 test-unit test-manifests test-vet test-queries test-dev
+	+@$(TIMED) $(MAKE) -j 2 $(STRICT_PARTS) test-queries
 
 # Each of these takes one processor. So the other stays free for the faults, and takes the next part when they end.
 COMPUTING = test-rules-behind test-rules-3-behind test-simulated-behind
@@ -96,7 +100,7 @@ test-vet:
 test-manifests:
 	@$(TIMED) dev/tools/manifests.sh check
 
-# The quick tests of these packages keep promtool busy.
+# The quick tests of these packages keep promtool busy. test-unit does not repeat them with the race detector.
 QUERIES = ./alerts ./dashboards
 
 test-unit:
@@ -189,7 +193,7 @@ MATRIX_PACKAGES = ./collector ./internal/testing/pgserver/... ./leader/... ./loc
 # To include the long tests: make test-matrix MATRIX_FLAGS='-tags long'
 MATRIX_FLAGS =
 
-# "make test" has run the same code with the race detector.
+# "make test-strict" has run the same code with the race detector.
 test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
 	@set -e; for major in $(PG_MAJORS); do \
 		bin=$$(dev/tools/postgres.sh $$major); \

@@ -20,6 +20,7 @@ jobs:
       matrix:
         target:
           - test
+          - test-strict
           - lint
           - test-faults-and-rules
           - test-versions-and-plugin

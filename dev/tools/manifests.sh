@@ -9,7 +9,7 @@ mode=${1-}
 case $mode in
 write) ;;
 check)
-	# "make test" must work on a machine that has only Debian's packages.
+	# "make test-strict" must work on a machine that has only Debian's packages.
 	if ! command -v micromamba >/dev/null; then
 		echo "manifests: deploy/kubernetes is not checked, because micromamba is needed to install Helm"
 		exit 0
