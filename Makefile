@@ -6,7 +6,7 @@ GO ?= go
 # Builds, tests and linters use the same flags, so that Go compiles each package only once.
 export CGO_ENABLED ?= 0
 export GOFLAGS := $(sort $(GOFLAGS) -trimpath)
-# Flags for "plexsphere-demo up", for example: make demo DEMO_FLAGS='--replicas 3'
+# Flags for "plexsphere-demo up" instead of --tour, for example: make demo DEMO_FLAGS='--replicas 3'
 DEMO_FLAGS ?=
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
@@ -30,10 +30,10 @@ help:
 ##@ Start here
 
 .PHONY: demo
-demo: demo-setup ## Run PostgreSQL, replicas, the exporter, Prometheus and Alertmanager on this machine
+demo: demo-setup ## Run replicas and their monitoring on this machine, and show the pages for no leader and two
 	@[ -x bin/plexsphere-demo ] || echo "compiling; the first time, this takes one to two minutes"
 	@dev/tools/timed.sh compiling $(MAKE) -s build
-	@bin/plexsphere-demo up $(DEMO_FLAGS)
+	@bin/plexsphere-demo up $(or $(strip $(DEMO_FLAGS)),--tour)
 
 .PHONY: demo-setup
 demo-setup:

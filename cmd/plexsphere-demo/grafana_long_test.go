@@ -127,7 +127,7 @@ func TestLongGrafanaShowsTheDemoUntilItEnds(t *testing.T) {
 	if strings.Contains(objects, "plexsphere-leader-") || strings.Contains(objects, "${datasource}") {
 		t.Error("the dashboards name those that the user may have imported, or another data source")
 	}
-	d.interrupt(t)
+	d.interrupt(t, exitOK)
 	if left := g.String(); left != "" {
 		t.Errorf("left in Grafana:\n%.500s", left)
 	}

@@ -17,7 +17,7 @@ import (
 // The exit codes.
 const (
 	exitOK     = 0
-	exitBroken = 1 // a check of the election or the loops failed, or a program could not be started
+	exitBroken = 1 // a check or a step of the tour failed, or a program could not be started
 	exitUsage  = 2
 )
 
@@ -29,6 +29,10 @@ run background loops that process database rows. "up" prints a line when the
 leader changes and when an alert fires or is resolved. Kill any of the programs:
 "up" says what happens, and restarts it after a few seconds. Press Ctrl-C to
 stop all processes and delete all files.
+
+With --tour, "up" first injects three faults, and prints pages but no tickets.
+If a step does not go as described, it says why and heals the fault. The demo
+then keeps running, and its exit code is 1.
 
 With --duration, the exit code is 0 if the demo passes these checks, and 1
 otherwise:

@@ -23,6 +23,8 @@ type upOptions struct {
 }
 
 func (o *upOptions) declare(flags *pflag.FlagSet) {
+	flags.BoolVar(&o.Tour, "tour", false, "First show a takeover, the page for no leader, and the page for two leaders. "+
+		"--duration and --kill-leader-every start after that.")
 	flags.IntVar(&o.Replicas, "replicas", 3, "Number of replicas.")
 	flags.DurationVar(&o.CheckInterval, "check-interval", 2*time.Second,
 		"Time between two leadership checks of a replica.")
@@ -49,6 +51,9 @@ func (o *upOptions) validate() error {
 	)
 	if o.Replicas < 1 || o.Replicas > 50 {
 		err = errors.Join(err, fmt.Errorf("--replicas=%d: want 1 to 50", o.Replicas))
+	}
+	if o.Tour && o.Replicas == 1 {
+		err = errors.Join(err, errors.New("--replicas=1: --tour needs at least 2"))
 	}
 	if most := 65000; o.PortBase < 0 || o.PortBase > most {
 		err = errors.Join(err, fmt.Errorf("--port-base=%d: want 0 to %d", o.PortBase, most))

@@ -56,13 +56,13 @@ func (d *demo) requireExit(t *testing.T, want int) {
 	}
 }
 
-// interrupt stops the demo as Ctrl-C does.
-func (d *demo) interrupt(t *testing.T) {
+// interrupt stops the demo as Ctrl-C does, and requires this exit code.
+func (d *demo) interrupt(t *testing.T, want int) {
 	t.Helper()
 	if err := d.Cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	d.requireExit(t, exitOK)
+	d.requireExit(t, want)
 }
 
 // processes returns the command lines of the demo's processes, which it finds by their TMPDIR.
@@ -115,7 +115,7 @@ func TestLongUpShowsOneLeaderAndHandovers(t *testing.T) {
 	if len(d.processes(t)) < 7 {
 		t.Errorf("processes of a running demo: %q; this test does not see them", d.processes(t))
 	}
-	d.interrupt(t)
+	d.interrupt(t, exitOK)
 }
 
 // With --duration, the demo stops by itself and prints the result of its checks.
@@ -151,5 +151,5 @@ func TestPagesArePrintedByTheDemo(t *testing.T) {
 	d.await(t, `critical  BackgroundLeaderMissing of demo: No leader is seen for deployment demo.`)
 	thief.Close(t.Context())
 	d.await(t, `resolved  BackgroundLeaderMissing of demo: `)
-	d.interrupt(t)
+	d.interrupt(t, exitOK)
 }

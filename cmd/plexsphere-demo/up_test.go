@@ -20,6 +20,7 @@ func TestRunReportsWrongFlags(t *testing.T) {
 		want string
 	}{
 		{"up --replicas=0", exitUsage, "--replicas=0: want 1 to 50"},
+		{"up --tour --replicas=1", exitUsage, "--replicas=1: --tour needs at least 2"},
 		{"up --check-interval=1ms", exitUsage, "--check-interval=1ms: want at least 50ms"},
 		{"up --duration=-1s", exitUsage, "--duration=-1s: want at least 0s"},
 		{"up --exporter=/bin/true --prometheus=/no/such/prometheus", exitBroken, "--prometheus=/no/such/prometheus: "},

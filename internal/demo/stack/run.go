@@ -25,6 +25,7 @@ const (
 //
 // After Config.Duration, Run checks the result. It returns an error if there was more than one leader for longer than
 // the documented overlap, if no replica leads at the end, or if the loops did not process every row once and on time.
+// If a step of the tour has failed, Run returns an error however it ends.
 func Run(ctx context.Context, cfg Config, stdout io.Writer) (err error) {
 	say := func(format string, args ...any) {
 		fmt.Fprintf(stdout, "%s  %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
@@ -34,11 +35,11 @@ func Run(ctx context.Context, cfg Config, stdout io.Writer) (err error) {
 	}
 	s := &stack{
 		cfg: cfg, say: say, checker: checker{overlap: 2*cfg.CheckInterval + observeInterval},
-		stopped: make(map[string]time.Time),
+		stopped: make(map[string]time.Time), touring: cfg.Tour,
 	}
 	defer func() {
 		s.say("stopping")
-		err = errors.Join(err, s.close())
+		err = errors.Join(errors.Join(s.missed...), err, s.close())
 		s.say("stopped")
 	}()
 	if err = s.start(ctx); err == nil {
@@ -62,7 +63,13 @@ func (s *stack) watch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.show(ctx)
+	s.showAddresses(ctx)
+	if s.cfg.Tour {
+		if err := s.takeTour(ctx); err != nil {
+			return err
+		}
+	}
+	s.showCommands()
 	if err := s.follow(ctx); err != nil {
 		s.say("leader changes: %d, replicas killed: %d", s.checker.changes, s.kills)
 		return err
@@ -73,8 +80,8 @@ func (s *stack) watch(ctx context.Context) error {
 // leadersGraph is a page of Prometheus that shows who has led.
 const leadersGraph = "/graph?g0.expr=plexsphere_background_leader&g0.tab=0&g0.range_input=5m"
 
-// show prints where to look, and what to try.
-func (s *stack) show(ctx context.Context) {
+// showAddresses prints where to look.
+func (s *stack) showAddresses(ctx context.Context) {
 	s.say("everything runs. The status page shows who leads: http://%s/", s.exporter)
 	for _, p := range s.programs(ctx) {
 		s.say("  %-15s  process %-7d  %s", p.name, s.processOf(p).PID(), p.address)
@@ -82,6 +89,10 @@ func (s *stack) show(ctx context.Context) {
 	s.showInGrafana(ctx)
 	s.say("log files: %s", s.Path("*.log"))
 	s.say("An empty database for your own replicas: %s", s.database.DSN("tutorial"))
+}
+
+// showCommands prints what to try.
+func (s *stack) showCommands() {
 	s.say("To see another replica take over, kill the leader: %s", s.killCommand())
 	s.say("To cause a short gap and see its warning: %s", s.gapCommand())
 	s.say("Ctrl-C stops everything")
@@ -194,15 +205,24 @@ func (s *stack) verify(ctx context.Context) error {
 // report prints changes of the observation and new alert updates.
 func (s *stack) report(seen Observation) error {
 	line, err := s.checker.check(seen)
+	if s.touring {
+		return err
+	}
 	if line != "" && seen.Agrees() {
 		line += ". To kill it: " + s.killCommand()
 	}
 	if line != "" {
 		s.say("%s", line)
 	}
-	for _, p := range s.monitor.Receiver.After(s.printedAlerts) {
-		s.printedAlerts++
+	for _, p := range s.newAlerts() {
 		s.say("%s", p)
 	}
 	return err
+}
+
+// newAlerts returns the alert updates that have arrived since its last call.
+func (s *stack) newAlerts() []AlertUpdate {
+	updates := s.monitor.Receiver.After(s.printedAlerts)
+	s.printedAlerts += len(updates)
+	return updates
 }

@@ -1,5 +1,6 @@
 // Package stack runs the demo: PostgreSQL, replicas that elect a leader, leader-exporter, Prometheus and Alertmanager.
-// It restarts what somebody kills, and checks that the election and the background loops work.
+// It restarts what somebody kills, and checks that the election and the background loops work. Its tour injects faults
+// to show the pages.
 //
 // The alert scenarios in dev/e2e/scenarios put many deployments under one Monitor.
 package stack
@@ -25,6 +26,7 @@ type Config struct {
 	KillEvery     time.Duration // between two kills of the leader; 0 means never
 	Duration      time.Duration // of Run; 0 means until its context ends
 	PortBase      int           // first port of the servers; 0 means that all ports are chosen at random
+	Tour          bool          // take the tour first; it needs two replicas, and KillEvery and Duration start after it
 
 	Grafana *grafanaapi.Client // shows the dashboards while the demo runs; can be nil
 
@@ -47,7 +49,9 @@ type stack struct {
 	checker       checker
 	stopped       map[string]time.Time // programs that have stopped, and since when
 	kills         int
-	printedAlerts int // number of alert updates that were printed
+	printedAlerts int     // number of alert updates that were printed
+	touring       bool    // until the tour is over; it prints changes and alerts in its own way
+	missed        []error // one for each step of the tour that has failed
 }
 
 // start starts all processes. Close the stack even if there is an error.

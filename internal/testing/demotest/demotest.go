@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/plexsphere/leader-exporter/internal/demo/stack"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
@@ -28,18 +29,11 @@ type Demo struct {
 // StealLock acquires the leader lock like a user with psql would, and holds it until the connection is closed.
 func StealLock(tb testing.TB, dsn string) *pgx.Conn {
 	tb.Helper()
-	conn, err := pgx.Connect(tb.Context(), dsn+"&application_name=psql")
+	conn, err := stack.StealLock(tb.Context(), dsn, "psql")
 	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { _ = conn.Close(context.Background()) })
-	if _, err := conn.Exec(tb.Context(), `DO $$ BEGIN LOOP
-			PERFORM pg_terminate_backend(pid) FROM pg_locks JOIN pg_database d ON d.oid = database
-				WHERE locktype = 'advisory' AND granted AND classid = 1886156915 AND datname = current_database();
-			EXIT WHEN pg_try_advisory_lock(1886156915, 1);
-		END LOOP; END $$`); err != nil {
-		tb.Fatal(err)
-	}
 	return conn
 }
 
