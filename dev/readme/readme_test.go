@@ -17,6 +17,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
 
@@ -27,8 +28,8 @@ const maxWait = 5 * time.Minute
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
-// A newcomer follows the tutorial with the README's program, starting in an empty folder. The only changes are the path
-// of the checkout, the database, the ports, and the spec that it suggests, but shorter.
+// A newcomer follows the tutorial, starting in an empty folder. The only changes are the path of the checkout, the
+// database, the ports, and the spec that it suggests, but shorter.
 func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	t.Parallel()
 	const (
@@ -92,6 +93,59 @@ func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	shellIn(t, folder, env, "promtool check config prometheus.yml")
+}
+
+// Two replicas run the README's program, and the exporter serves the lines that the README shows.
+func TestProgramOfTheREADMELeadsOnOneReplica(t *testing.T) {
+	t.Parallel()
+	const work = "only the leader does this"
+	db := pgtest.Database(t)
+	start := func() (replica *terminal, address string) {
+		address, err := freeport.Address()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return startProgram(t, replace(t, manual.Block(t, "go", work), ":8081", address), db), address
+	}
+	first, firstAddress := start()
+	first.await(t, work)
+	second, secondAddress := start()
+	second.await(t, `holder="session`)
+	awaitMetric(t, firstAddress, "plexsphere_background_leader 1")
+	awaitMetric(t, secondAddress, "plexsphere_background_leader 0")
+
+	cmd := exec.Command(rig.Commands(t) + "/leader-exporter")
+	cmd.Env = append(os.Environ(), "LEADER_EXPORTER_DSN="+db.DSN)
+	exporter := rig.Serve(t, cmd)
+	host, err := os.Hostname()
+	if err != nil {
+		t.Fatal(err)
+	}
+	here := strings.NewReplacer(`datname="postgres"`, `datname="`+db.Name+`"`, "api-1", host)
+	for line := range strings.Lines(manual.Block(t, "text", "leader_lock_holder_info{")) {
+		awaitMetric(t, exporter.Address, here.Replace(strings.TrimSpace(line)))
+	}
+	if output := second.output.String(); strings.Contains(output, work) {
+		t.Errorf("both replicas work:\n%s", output)
+	}
+	first.pressCtrlC(t)
+	second.await(t, work)
+}
+
+func TestREADMEAndAlertsKeepTheirReleasedAnchors(t *testing.T) {
+	texts := documents(t)
+	for document, released := range map[string][]string{
+		"README.md": {
+			"watch-who-leads", "get-alerts-and-dashboards", "elect-a-leader-in-go", "guarantees-and-limits", "documentation",
+		},
+		"docs/alerts.md": {"when-the-exporter-restarts", "blind-spots", "false-alarms", "try-them"},
+	} {
+		for _, anchor := range released {
+			if !anchors(texts[document])[anchor] {
+				t.Errorf("%s has lost #%s", document, anchor)
+			}
+		}
+	}
 }
 
 // The tutorial's test runs these commands, so every other page must show them in the same form.

@@ -18,7 +18,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
 
-// startMonitoring edits the example files and starts their programs as the README says, but with shorter intervals. It
+// startMonitoring edits the example files and starts their programs as Install says, but with shorter intervals. It
 // returns what the pager receives, and the address of Prometheus.
 func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 ) (pages *syncbuf.Buffer, prometheus string) {
