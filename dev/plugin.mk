@@ -60,10 +60,10 @@ demo-grafana: ## Run the demo with Grafana, the dashboards and the plugin; needs
 	@[ "$$(uname)" = Linux ] && docker compose version >/dev/null && docker info >/dev/null || \
 		{ echo "$@ needs Linux, a running Docker and its plugin Compose. make demo needs none of them." >&2; exit 1; }
 	@dev/tools/setup.sh go npm
-	@$(MAKE) -s build plugin PLUGIN_MACHINES=linux/$$($(GO) env GOARCH)
+	@$(MAKE) -s demo-setup build plugin PLUGIN_MACHINES=linux/$$($(GO) env GOARCH)
 	@trap '$(COMPOSE) down --volumes' EXIT; trap 'exit 130' HUP INT TERM; $(COMPOSE) up --detach && \
 		echo "Grafana: http://127.0.0.1:23000/dashboards, with the user admin and the password admin" && \
-		$(MAKE) demo DEMO_FLAGS='$(DEMO_FLAGS) --port-base=20000'
+		bin/plexsphere-demo up $(DEMO_FLAGS) --port-base=20000
 
 # dev/testgrafana/main.go lists the variables to set. The pictures are written to .cache/grafana.
 .PHONY: test-grafana
