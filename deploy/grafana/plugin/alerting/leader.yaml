@@ -1,6 +1,6 @@
 # Pages without Prometheus. It needs the plugin and ../datasources/leader.yaml. Fill in the three names below, which
-# are those of the demo, and copy this file to /etc/grafana/provisioning/alerting. The table "Who leads" of the
-# plugin's dashboard shows your names. With a name that the exporter does not have, the rule pages for good.
+# are those of the demo, and copy this file to /etc/grafana/provisioning/alerting. "leader-exporter check" prints
+# yours as TARGET, DATNAME and LOCK. With a name that the exporter does not have, the rule fires and never resolves.
 # Give each list one name, because a longer list ignores a name that matches nothing. For a further lock, copy the rule
 # with another uid and title.
 apiVersion: 1
