@@ -4,7 +4,7 @@
 //
 //	main.api, plugin.api   the exported Go API of both modules, in the format of apidiff
 //	conflicts.txt          Go names that a later release declares differently; only the first release has this file
-//	examples/              the Go examples and the example programs
+//	examples/              the Go examples and example programs, except for packages that an earlier record has
 //	commands.txt           command lines that succeed in testdata/input; URL stands for a running exporter
 //	routes.txt             requests that get status 200
 //	metrics.txt            the metrics of the exporter and of a replica, with their types

@@ -15,13 +15,59 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// checkExamples runs the Go examples. Each example program must lead, and end without an error.
-func checkExamples(t *testing.T, release string) {
+// exampleSet has the source of each package of examples that has been checked.
+type exampleSet map[string]bool
+
+// keepNew deletes each package in the folder that is in the set, and adds the others. It returns their source.
+func (set exampleSet) keepNew(t *testing.T, examples string) (kept string) {
+	t.Helper()
+	packages := map[string][]string{}
+	must(t, filepath.WalkDir(examples, func(path string, _ os.DirEntry, err error) error {
+		if filepath.Ext(path) == ".go" {
+			packages[filepath.Dir(path)] = append(packages[filepath.Dir(path)], path)
+		}
+		return err
+	}))
+
+	for _, files := range packages {
+		var source string
+		for _, file := range files {
+			source += read(t, file)
+			if filepath.Base(file) == "main.go" { // the same program on other tables is another check
+				source += read(t, examples, "schema.sql")
+			}
+		}
+
+		if set[source] {
+			for _, file := range files {
+				must(t, os.Remove(file))
+			}
+			continue
+		}
+		set[source] = true
+		kept += source
+	}
+	return kept
+}
+
+// checkExamples runs the Go examples that are not yet in the set. Each example program must lead, and end without an
+// error.
+func checkExamples(t *testing.T, release string, checked exampleSet) {
+	if _, err := os.Stat(release + "/examples"); os.IsNotExist(err) {
+		return // earlier records have them all
+	}
 	user := userModule(t, release+"/examples")
-	if out := run(t, user, "go", "test", "-vet=off", "-v", "./..."); !strings.Contains(out, "PASS: Ex") {
+	kept := checked.keepNew(t, user)
+	if kept == "" {
+		return
+	}
+
+	out := run(t, user, "go", "test", "-vet=off", "-v", "./...")
+	if strings.Contains(kept, "// Output:") && !strings.Contains(out, "PASS: Ex") {
 		t.Errorf("no example has passed:\n%s", out)
 	}
-	programs, _ := filepath.Glob(release + "/examples/*/main.go") // the first release has none
+
+	programs, _ := filepath.Glob(user + "/*/main.go") // the first release has none
 	for _, path := range programs {
 		db, program, source := pgtest.Database(t), t.TempDir()+"/main", read(t, path)
 		conn := db.Connect(t)
