@@ -23,7 +23,7 @@ import (
 const (
 	ours          = "leader-exporter"
 	sqlExporter   = "sql_exporter"
-	releaseCommit = "151add3"
+	releaseCommit = "fa648a8"
 	releasePrefix = "release "
 	released      = releasePrefix + releaseCommit
 )

@@ -74,7 +74,7 @@ func deployment() testCase {
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
 		"today":   "../../../deploy/prometheus/background-leader.rules.yaml",
-		"151add3": "../../compat/testdata/releases/151add3/rules.yaml",
+		"fa648a8": "../../compat/testdata/releases/fa648a8/rules.yaml",
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())
