@@ -19,8 +19,6 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-func TestMain(m *testing.M) { pgtest.Main(m) }
-
 // A story proves something only if the real exporter sends the same series. So both go through the same states.
 func TestLongModelSendsWhatTheExporterSends(t *testing.T) {
 	t.Parallel()

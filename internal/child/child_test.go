@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
 )
 
 // parentMode is the environment variable that makes the test binary start a child, print its process ID and wait.
@@ -21,7 +22,7 @@ const parentMode = "CHILD_TEST_PARENT"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(parentMode) == "" {
-		os.Exit(m.Run())
+		cleanenv.Main(m)
 	}
 	c, err := child.Start(exec.Command("sleep", "3600"), syscall.SIGKILL)
 	if err != nil {

@@ -7,7 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
 )
+
+func TestMain(m *testing.M) { cleanenv.Main(m) }
 
 // The test of a whole release builds for Windows only with ALL_PLATFORMS.
 func TestZipForWindowsHasTheTimeOfTheCommit(t *testing.T) {

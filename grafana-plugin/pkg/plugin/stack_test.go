@@ -23,6 +23,7 @@ import (
 
 	"github.com/grafana/grafana-plugin-sdk-go/backend/log"
 
+	"github.com/plexsphere/leader-exporter/grafana-plugin/internal/cleanenv"
 	"github.com/plexsphere/leader-exporter/grafana-plugin/pkg/exporter"
 )
 
@@ -36,15 +37,20 @@ var stack struct { //nolint:gochecknoglobals // set by TestMain before the tests
 
 func TestMain(m *testing.M) {
 	log.DefaultLogger = log.NewNullLogger() // the SDK logs each query
-	os.Exit(func() int {
-		stop, err := startStack()
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			return 1
-		}
-		defer stop()
-		return m.Run()
-	}())
+	cleanenv.Main(withStack{m})
+}
+
+// withStack runs the tests while the stack runs.
+type withStack struct{ m *testing.M }
+
+func (w withStack) Run() int {
+	stop, err := startStack()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	defer stop()
+	return w.m.Run()
 }
 
 // startStack compiles the exporter and the plugin, and starts a temporary PostgreSQL. As root, PostgreSQL runs as the

@@ -12,8 +12,6 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-func TestMain(m *testing.M) { pgtest.Main(m) }
-
 // If the exporter or its database server does not respond, the holder is unknown. "Nobody" means that the lock is free.
 func TestLongUnknownHolderIsNotNobody(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})

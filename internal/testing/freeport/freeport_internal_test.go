@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
 )
 
 // takerMode is the environment variable that makes the test binary reserve ports, print them, and wait until its input
@@ -20,7 +22,7 @@ const many = 300
 
 func TestMain(m *testing.M) {
 	if os.Getenv(takerMode) == "" {
-		os.Exit(m.Run())
+		cleanenv.Main(m)
 	}
 	ports := make([]int, many)
 	for i := range ports {

@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 
@@ -35,12 +36,12 @@ type fixture struct {
 
 var shared fixture //nolint:gochecknoglobals // lives as long as the test binary
 
-// Main runs the tests of a package, stops the shared server, and exits. Call it from TestMain.
+// Main is like [cleanenv.Main], but also stops the shared server. Call it from TestMain.
 func Main(m *testing.M) { os.Exit(Run(m)) }
 
 // Run is like Main, but returns the exit code, for a TestMain that has more to do.
 func Run(m *testing.M) int {
-	code := m.Run()
+	code := cleanenv.Run(m)
 	if err := shared.close(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		code = max(code, 1)

@@ -1,0 +1,11 @@
+//go:build long
+
+package hacluster_test
+
+import (
+	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
+)
+
+func TestMain(m *testing.M) { cleanenv.Main(m) }

@@ -1,0 +1,1 @@
+../../../internal/testing/cleanenv/cleanenv.go
