@@ -50,7 +50,7 @@ func (s *Store) run(ctx context.Context) {
 		case <-changed:
 		case <-retry:
 		case now := <-minute.C:
-			if !s.appendsOnly.Load() || now.Minute() == 0 { // a file that cannot shrink should grow slowly
+			if !s.appendsOnly.Load() || now.UTC().Minute() == 0 { // a file that cannot shrink should grow slowly
 				s.queueGrown()
 			}
 		case <-ctx.Done():
