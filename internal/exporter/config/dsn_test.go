@@ -79,8 +79,9 @@ func TestUnsupportedKeysAreRefusedByName(t *testing.T) {
 		"postgres://u:p@h/db?sslmoed=verify-full":    "unknown key sslmoed",
 		"host=h sslmoed=verify-full password=secret": "unknown key sslmoed",
 		"host=h password=secret sslmoed=verify-full": "unknown key after the password",
+		"host=h password=secret new_setting=on":      "remove it if it is a server setting",
 		"postgres://u:p@h/db?service=s":              "sslcrl is not supported",
-		"postgres://u:p@h/db?service=typo":           "unknown key in the service file",
+		"postgres://u:p@h/db?service=typo":           "unknown key in the service file: correct the key, or remove it",
 		"u:secret@h/db?sslmode=require":              "want postgres://… or host=… dbname=…",
 		"jdbc:postgresql://h/db?user=u&password=s":   "want a URL that starts with postgres://",
 	} {

@@ -57,16 +57,17 @@ func keyRules() []keyRule {
 
 // settings has the beginnings of the settings of PostgreSQL 14 to 18 that a connection string can contain.
 const settings = `allow_ array_nulls backend_flush_after backslash_quote backtrace_functions bytea_output
-	check_function_bodies client_ commit_ compute_query_id constraint_exclusion cpu_ createrole_self_grant cursor_
-	datestyle deadlock_timeout debug_ default_ dynamic_library_path effective_ enable_ escape_string_warning
-	event_triggers exit_on_error extension_ extra_float_digits file_copy_method force_parallel_mode from_collapse_limit
-	geqo gin_ hash_mem_multiplier icu_validation_level idle_ ignore_ intervalstyle io_ jit join_collapse_limit lc_ lo_
-	local_preload_libraries lock_timeout log_ logical_decoding_work_mem maintenance_ max_parallel_ max_stack_depth
-	md5_password_warnings min_parallel_ parallel_ password_encryption plan_cache_mode post_auth_delay
-	quote_all_identifiers random_page_cost recursive_worktable_factor restrict_nonsystem_relation_kind role row_security
-	scram_iterations search_path seq_page_cost session_ standard_conforming_strings statement_timeout stats_
-	synchronize_seqscans synchronous_commit tcp_ temp_ timezone trace_ track_ transaction_ transform_null_equals
-	update_process_title vacuum_ wal_ work_mem xmlbinary xmloption zero_damaged_pages`
+	check_function_bodies client_ commit_ composite_type_mismatch compute_query_id constraint_exclusion cpu_
+	createrole_self_grant cursor_ datestyle deadlock_timeout debug_ default_ dynamic_library_path effective_ enable_
+	escape_string_warning event_triggers exit_on_error extension_ extra_float_digits file_copy_method
+	force_parallel_mode from_collapse_limit geqo gin_ hash_mem_multiplier icu_validation_level idle_ ignore_
+	intervalstyle io_ jit join_collapse_limit lc_ lo_ local_preload_libraries lock_timeout log_
+	logical_decoding_work_mem maintenance_ max_parallel_ max_stack_depth md5_password_warnings min_parallel_
+	output_plugin_libraries parallel_ password_encryption plan_cache_mode post_auth_delay quote_all_identifiers
+	random_page_cost recursive_worktable_factor restrict_nonsystem_relation_kind role row_security scram_iterations
+	search_path seq_page_cost session_ standard_conforming_strings statement_timeout stats_ synchronize_seqscans
+	synchronous_commit tcp_ temp_ timezone trace_ track_ transaction_ transform_null_equals update_process_title vacuum_
+	wal_ work_mem xmlbinary xmloption zero_damaged_pages`
 
 func isSetting(key string) bool {
 	return slices.ContainsFunc(strings.Fields(settings), func(beginning string) bool {
@@ -166,16 +167,18 @@ var identifier = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
 // unknownKey returns the error for an unknown key. The key can be a part of a password that is not quoted. So the error
 // contains it only if all keys before it are known, and none is a password.
 func unknownKey(key string, written []string) error {
+	const advice = "correct the key, or remove it if it is a server setting"
+
 	at := slices.Index(written, key)
 	switch {
 	case at < 0:
-		return errors.New("unknown key in the service file")
+		return errors.New("unknown key in the service file: " + advice)
 	case slices.ContainsFunc(written[:at], isPassword):
 		return errors.New("unknown key after the password, not shown because it may be a part of the password: " +
-			"correct the key, or quote the password")
+			"quote the password, " + advice)
 	case !identifier.MatchString(key): // for example a URL without postgres://
 		return errors.New("malformed connection string: want postgres://… or host=… dbname=…")
 	default:
-		return fmt.Errorf("unknown key %s", key)
+		return fmt.Errorf("unknown key %s: %s", key, advice)
 	}
 }
