@@ -17,11 +17,13 @@
 #   micromamba  for dev/tools/postgres.sh and dev/tools/kubernetes.sh
 #   lintian, rpm, mmdebstrap, systemd-nspawn  to test the packages
 #
-# As root on Debian, the script installs missing programs. Otherwise, it prints what to install and fails. It does not
-# start services or create a database cluster, because the tests and the demo start their own servers.
+# As root on Debian, the script installs missing programs, and waits if apt is busy. Otherwise, it prints what to install
+# and fails. It does not start services or create a database cluster, because the tests and the demo start their own
+# servers.
 set -eu
 
 go_minimum=1.26
+apt_minutes=30
 cluster_dropin=/etc/postgresql-common/createcluster.d/00-leader-exporter-setup.conf
 service_policy=/usr/sbin/policy-rc.d
 created_dropin=no
@@ -134,13 +136,38 @@ hold_cluster() {
 	echo 'create_main_cluster = false' >"$cluster_dropin"
 }
 
-# quietly runs a command and shows its output only if it fails.
-quietly() {
-	if ! output=$("$@" 2>&1 </dev/null); then
-		echo "$output" >&2
-		fail "failed: $*"
-	fi
+# patiently runs a command of apt, and shows its output only if it fails. While another apt or dpkg runs, it tries
+# again. apt's own DPkg::Lock::Timeout does not cover the locks of the package lists and of the downloads.
+patiently() {
+	deadline=
+	until output=$("$@" 2>&1 </dev/null); do
+		busy=$(echo "$output" | grep 'Could not get lock') || busy=
+		if [ -n "$busy" ] && [ -z "$deadline" ]; then
+			say "waiting up to $apt_minutes minutes for another apt or dpkg: ${busy#E: }"
+			deadline=$(($(date +%s) + 60 * apt_minutes))
+		fi
+
+		if [ -z "$busy" ] || [ "$(date +%s)" -ge "$deadline" ]; then
+			echo "$output" >&2
+			fail "could not install $packages"
+		fi
+		sleep 2
+	done
 }
+
+# install_once holds the services only once apt is free, so that another installation still starts its own.
+install_once() (
+	apt-get -qq check || exit
+
+	trap cleanup EXIT
+	trap 'exit 130' INT
+	trap 'exit 143' TERM
+	hold_services || exit
+	case " $missing " in *' postgresql '*) hold_cluster || exit ;; esac
+
+	# shellcheck disable=SC2086 # split the list
+	apt-get -qq --yes --no-install-recommends -o Dpkg::Options::=--force-confold install $packages
+)
 
 install_packages() {
 	if ! has apt-get; then
@@ -149,18 +176,12 @@ install_packages() {
 	if [ "$(id -u)" -ne 0 ]; then
 		fail "missing: $missing. Run: sudo dev/tools/setup.sh $missing"
 	fi
-	trap cleanup EXIT
-	trap 'exit 130' INT
-	trap 'exit 143' TERM
-	hold_services
-	case " $missing " in *' postgresql '*) hold_cluster ;; esac
 
-	export DEBIAN_FRONTEND=noninteractive
+	export DEBIAN_FRONTEND=noninteractive LC_ALL=C # patiently reads apt's English
 	say "updating the package list"
-	quietly apt-get -qq update
+	patiently apt-get -qq update
 	say "installing $packages"
-	# shellcheck disable=SC2086 # split the list
-	quietly apt-get -qq --yes --no-install-recommends -o Dpkg::Options::=--force-confold install $packages
+	patiently install_once
 }
 
 # find_missing sets missing to the programs that are not installed, and packages to their Debian packages.
