@@ -60,6 +60,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		if err := up.findPrograms(); err != nil {
 			return err
 		}
+		ignoreConnectionSettings()
 		return stack.Run(ctx, up.Config, stdout)
 	}
 	var rep replicaOptions

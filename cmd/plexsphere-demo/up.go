@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -14,6 +15,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/demo/stack"
 	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
 	"github.com/plexsphere/leader-exporter/internal/input"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 
 // upOptions are the flags of the command up.
@@ -93,4 +95,16 @@ func (o *upOptions) findPrograms() (err error) {
 		}
 	}
 	return nil
+}
+
+// ignoreConnectionSettings unsets the variables of libpq and of the exporter. They describe the user's database, and
+// would keep the demo and its programs from using their own.
+func ignoreConnectionSettings() {
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		isSetting := strings.HasPrefix(name, "PG") || strings.HasPrefix(name, "LEADER_EXPORTER_")
+		if isSetting && name != pgserver.BinVariable {
+			_ = os.Unsetenv(name) // the name is valid
+		}
+	}
 }

@@ -118,8 +118,11 @@ func TestLongUpShowsOneLeaderAndHandovers(t *testing.T) {
 	d.interrupt(t, exitOK)
 }
 
-// With --duration, the demo stops by itself and prints the result of its checks.
+// With --duration, the demo stops by itself and prints the result of its checks. It ignores the connection settings in
+// the user's shell.
 func TestLongUpEndsAfterItsDuration(t *testing.T) {
+	t.Setenv("PGSERVICE", "production")
+	t.Setenv("LEADER_EXPORTER_WEB_CONFIG_FILE", "missing.yml")
 	d := startDemo(t, "--replicas=2", "--check-interval=300ms", "--duration=2s", "--kill-leader-every=700ms")
 	d.requireExit(t, exitOK)
 	d.await(t, `at the end plexsphere-\d leads; leader changes: \d, replicas killed: [1-9]`)

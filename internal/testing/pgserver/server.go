@@ -211,6 +211,7 @@ func (s *Server) configure(opts Options) error {
 	settings := map[string]string{
 		"listen_addresses":        loopback(),
 		"unix_socket_directories": s.folder,
+		"lc_messages":             "C", // also with LANGUAGE in the environment
 		"fsync":                   "off",
 		"synchronous_commit":      "off",
 		"full_page_writes":        "off",
