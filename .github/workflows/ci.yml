@@ -1,4 +1,5 @@
-# Runs what .ci/run does, side by side, and looks for known vulnerabilities.
+# Runs what .ci/run does, side by side. Also tries the README's commands on a newer system, and looks for known
+# vulnerabilities.
 name: CI
 
 on:
@@ -6,7 +7,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 4 * * 1" # vulnerabilities become known without a commit
+    - cron: "17 4 * * 1" # new packages, versions of Go and vulnerabilities come without a commit
 
 permissions:
   contents: read
@@ -65,6 +66,18 @@ jobs:
       - if: startsWith(matrix.target, 'test-')
         run: make setup
       - run: make ${{ matrix.target }}
+
+  readme:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: golang:trixie # the newest Go, on Debian 13
+      options: --init
+    steps:
+      - uses: actions/checkout@v6
+      - run: git config --system --add safe.directory '*'
+      - run: . .ci/user.env && make demo DEMO_FLAGS='--tour --duration=10s'
+      - run: . .ci/user.env && make test
 
   govulncheck:
     runs-on: ubuntu-24.04

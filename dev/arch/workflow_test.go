@@ -21,7 +21,7 @@ func TestWorkflowRunsWhatTheCIScriptRuns(t *testing.T) {
 		}
 		return found
 	}
-	want := words(".ci/run", `make (.*)`)
+	want := words(".ci/run", `\t?make (.*)`)
 	long := slices.Index(want, "test-long")
 	if long < 0 {
 		t.Fatalf(".ci/run makes only %v", want)
