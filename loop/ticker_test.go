@@ -180,7 +180,7 @@ func TestPanicIsAFailedTick(t *testing.T) {
 	}{
 		"panic":        {func() { panic("boom") }, "boom"},
 		"panic(error)": {func() { panic(errBroken) }, "broken"},
-		"panic(nil)":   {func() { panic(nil) }, "panic called with nil argument"}, //nolint:govet // the point of the test
+		"panic(nil)":   {func() { panic(nil) }, new(runtime.PanicNilError).Error()}, //nolint:govet // the point of the test
 		"Goexit":       {runtime.Goexit, "runtime.Goexit was called"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -202,7 +202,7 @@ func TestPanicIsAFailedTick(t *testing.T) {
 				if r.running(t) != 0 {
 					t.Error("a pass that has ended still counts as running")
 				}
-				thrown := r.logs.With("ERROR background loop tick panicked loop=sweep panic=" + tc.value + " stack=goroutine ")
+				thrown := r.logs.With("ERROR background loop tick panicked loop=sweep panic=" + tc.value + " stack=")
 				if len(thrown) != 1 || !strings.Contains(thrown[0], "ticker_test.go") {
 					t.Errorf("log %q, want one line with the stack", r.logs.With(""))
 				}

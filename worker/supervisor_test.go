@@ -68,7 +68,7 @@ func TestFailedWorkerRestartsWithGrowingBackoff(t *testing.T) {
 		"panic(error)": {func() error { panic(errBroken) }, 6, "panic=broken stack=", `error=panic: broken `},
 		"panic(nil)": {
 			func() error { panic(nil) }, 6, //nolint:govet // the point of the test
-			"panic called with nil argument", "panic called with nil argument",
+			new(runtime.PanicNilError).Error(), new(runtime.PanicNilError).Error(),
 		},
 		"Goexit": {
 			func() error { runtime.Goexit(); return nil }, 6,
