@@ -136,20 +136,22 @@ func TestInvalidResponseIsAnErrorThatNamesTheColumn(t *testing.T) {
 		*age != 1500*time.Millisecond {
 		t.Errorf("%+v, want pid 42 that was busy 1.5 s ago", held)
 	}
+	cause := func(text string, into any) string { return fmt.Sprint(parse([]byte(text), into)) }
 	for rows, want := range map[string]string{
 		"":                                    "row 1: 1 columns, want ",
 		heldRow() + "\n" + heldRow() + "|one": fmt.Sprintf("row 2: %d columns, want ", len(new(row).columns())+1),
 		heldRow() + "\n" + strings.Replace(heldRow(), "|db|", "|other|", 1): "row 2: more than one current database",
 		strings.Replace(heldRow(), "|db|", "|"+strings.Repeat("x", 257)+"|",
 			1): "row 1: d.datname: the name is too long: 257 bytes",
-		strings.Replace(heldRow(), "2026-12-17 08:00:00.5+00", "null", 1):     "clock_timestamp() is NULL",
-		strings.Replace(heldRow(), "2026-12-17 08:00:00.5+00", "infinity", 1): `clock_timestamp(): parsing time "infinity"`,
-		strings.Replace(heldRow(), "|1|2|t|", "|1|98|t|", 1):                  "objsubid 98",
+		strings.Replace(heldRow(), "2026-12-17 08:00:00.5+00", "null", 1): "clock_timestamp() is NULL",
+		strings.Replace(heldRow(), "2026-12-17 08:00:00.5+00", "infinity", 1): "clock_timestamp(): " +
+			cause("infinity", new(time.Time)),
+		strings.Replace(heldRow(), "|1|2|t|", "|1|98|t|", 1): "objsubid 98",
 		strings.Replace(heldRow(), "|1|2|t|", "|1|-1|t|",
-			1): "l.objsubid: json: cannot unmarshal number -1 ",
-		strings.Replace(heldRow(), "1886156915", "99999999999", 1): "l.classid: json: cannot unmarshal number 99999999999 ",
-		strings.Replace(heldRow(), "|2|t|", "|2|maybe|", 1):        `l.granted: strconv.ParseBool: parsing "maybe"`,
-		strings.Replace(heldRow(), "1.500000", "NaN", 1):           "a.state_change): time: invalid duration",
+			1): "l.objsubid: " + cause("-1", new(uint16)),
+		strings.Replace(heldRow(), "1886156915", "99999999999", 1): "l.classid: " + cause("99999999999", new(uint32)),
+		strings.Replace(heldRow(), "|2|t|", "|2|maybe|", 1):        "l.granted: " + cause("maybe", new(bool)),
+		strings.Replace(heldRow(), "1.500000", "NaN", 1):           "a.state_change): " + cause("NaN", new(*time.Duration)),
 	} {
 		s, err := pollRecording(t, record(t, rows))
 		if err == nil || !strings.Contains(err.Error(), want) || s.Err == nil || s.Failures[reasonQuery] != 1 {
