@@ -45,7 +45,7 @@ func TestOperatorIsToldTheGrantThatHelps(t *testing.T) {
 	s.do(pool, "skip", "set Ref.Schema")
 	s.ref.Schema = "public"
 	for _, verb := range []string{"skip", "remove"} {
-		_, grant, _ := strings.Cut(s.do(pool, verb, "permission denied").Error(), ", or run ")
+		_, grant, _ := strings.Cut(s.do(pool, verb, "SQLSTATE 42501").Error(), ", or run ")
 		s.exec(grant)
 		s.do(pool, verb, "")
 	}

@@ -23,11 +23,11 @@ func TestReadRunsNoCodeOfTheOwner(t *testing.T) {
 		"index": {`CREATE INDEX ON TABLE_NAME ((name || trap()))`, ""},
 		"policy": {
 			`ALTER TABLE TABLE_NAME ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON TABLE_NAME USING (trap() = '')`,
-			"row-level security",
+			"SQLSTATE 42501", // insufficient_privilege
 		},
 		"view": {
 			`ALTER TABLE TABLE_NAME RENAME TO hidden; CREATE VIEW TABLE_NAME AS SELECT * FROM hidden WHERE trap() = '';
-			GRANT SELECT ON TABLE_NAME TO PUBLIC`, "cannot copy from view",
+			GRANT SELECT ON TABLE_NAME TO PUBLIC`, "SQLSTATE 42809", // wrong_object_type
 		},
 	} {
 		for _, table := range []string{jobtable.DueTimes, jobtable.Attempts} {
@@ -74,7 +74,7 @@ func TestReadWaitsNeitherForARowNorForALockedTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _, err := find(t, conn, "").Read(t.Context(), conn, true)
-	wantError(t, err, "lock timeout")
+	wantError(t, err, "SQLSTATE 55P03") // lock_not_available
 }
 
 func TestReadRefusesATableThatIsTooLarge(t *testing.T) {
