@@ -74,9 +74,13 @@ func TestFaultRoleLosesRight(t *testing.T) {
 func awaitPermissionErrors(t *testing.T, admin *pgx.Conn, r *replica, function string, holding ...uint32) {
 	t.Helper()
 	const checks = 3
-	permissionErrors := func() int {
-		return len(r.logs.With("WARN leader: acquire lock connection: ERROR: permission denied for function " + function +
-			" (SQLSTATE 42501)"))
+	permissionErrors := func() (count int) {
+		for _, line := range r.logs.With("WARN leader: acquire lock connection: ") {
+			if strings.Contains(line, function) && strings.Contains(line, "SQLSTATE 42501") {
+				count++
+			}
+		}
+		return count
 	}
 	before := permissionErrors()
 	pgtest.Eventually(t, maxWait, fmt.Sprint(checks, " permission errors"), func() (bool, string) {

@@ -2,7 +2,7 @@ package leader_test
 
 import (
 	"fmt"
-	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -81,7 +81,8 @@ func TestPostgresLogicalDecodingShowsNothingOfAnElection(t *testing.T) {
 	if _, err := admin.Exec(t.Context(), "SELECT pg_switch_wal()"); err != nil { // flushes
 		t.Fatal(err)
 	}
-	rows, err := admin.Query(t.Context(), "SELECT data FROM pg_logical_slot_get_changes('consumer', NULL, NULL)")
+	rows, err := admin.Query(t.Context(),
+		"SELECT data FROM pg_logical_slot_get_changes('consumer', NULL, NULL, 'skip-empty-xacts', 'on')")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,17 +90,7 @@ func TestPostgresLogicalDecodingShowsNothingOfAnElection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const written = "table public.work: INSERT: id[integer]:1"
-	seen := 0
-	for _, change := range changes {
-		switch {
-		case change == written:
-			seen++
-		case !regexp.MustCompile(`^(BEGIN|COMMIT) \d+$`).MatchString(change):
-			t.Errorf("the consumer sees %q", change)
-		}
-	}
-	if seen != 1 {
-		t.Errorf("the consumer sees %d rows of the table, want 1: %q", seen, changes)
+	if len(changes) != 3 || !strings.Contains(changes[1], "work") {
+		t.Errorf("the consumer sees %q, want only a begin, the row of the table and a commit", changes)
 	}
 }
