@@ -366,9 +366,12 @@ func TestCloseEndsEverything(t *testing.T) {
 	for range 50 { // enough that some would still run if Close did not wait
 		u.dial(t)
 	}
+	method, buffer := []byte("internal/testing/faultproxy.(*"), make([]byte, 1<<20)
+	if stacks := buffer[:runtime.Stack(buffer, true)]; !bytes.Contains(stacks, method) {
+		t.Fatalf("the stacks do not show the goroutines of a running proxy:\n%s", stacks)
+	}
 	u.proxy.Close()
-	stacks := make([]byte, 1<<20)
-	if stacks = stacks[:runtime.Stack(stacks, true)]; bytes.Contains(stacks, []byte("internal/testing/faultproxy.(*")) {
+	if stacks := buffer[:runtime.Stack(buffer, true)]; bytes.Contains(stacks, method) {
 		t.Errorf("goroutines run after Close:\n%s", stacks)
 	}
 	u.proxy.Close()
