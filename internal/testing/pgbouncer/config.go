@@ -49,6 +49,7 @@ func (b *Bouncer) configure() error {
 		"unix_socket_dir": "",
 		"auth_type":       "trust",
 		"auth_file":       b.path("users"),
+		"pidfile":         b.path("pid"),
 		"admin_users":     "postgres",
 		"pool_mode":       mode,
 	}

@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -28,8 +27,6 @@ const (
 	startTimeout = 30 * time.Second
 	stopTimeout  = 10 * time.Second
 	probeEvery   = 20 * time.Millisecond
-
-	isUp = "process up: PgBouncer" // logged when it listens
 )
 
 // Options configures a PgBouncer.
@@ -150,9 +147,9 @@ func (b *Bouncer) await(ctx context.Context) error {
 	ticker := time.NewTicker(probeEvery)
 	defer ticker.Stop()
 	for {
-		// Wait for the log line first, because another process may listen on the port.
-		probeErr := errors.New("it is not up")
-		if strings.Contains(b.log(), isUp) {
+		// Another process may listen on the port. So wait for the pid file, which PgBouncer writes once it listens.
+		_, probeErr := os.Stat(b.path("pid"))
+		if probeErr == nil {
 			if _, probeErr = run(ctx, b.DSN("postgres"), "SELECT 1"); probeErr == nil {
 				return nil
 			}

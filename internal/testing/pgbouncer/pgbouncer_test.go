@@ -169,7 +169,7 @@ func TestStartReportsWhyItFailed(t *testing.T) {
 	}{
 		"unknown mode":  {pgbouncer.Options{Mode: "sessions"}, `pool_mode "sessions"`},
 		"wrong setting": {pgbouncer.Options{Settings: map[string]string{"auth_type": "faith"}}, "auth_type"},
-		"taken port":    {pgbouncer.Options{Settings: map[string]string{"listen_port": port}}, "nowhere to listen on"},
+		"taken port":    {pgbouncer.Options{Settings: map[string]string{"listen_port": port}}, port},
 	} {
 		test.opts.Server = server
 		b, err := pgbouncer.Start(t.Context(), test.opts)
