@@ -28,8 +28,6 @@ const (
 	startTimeout = 30 * time.Second
 	stopTimeout  = 30 * time.Second
 	probeEvery   = 20 * time.Millisecond
-
-	addressInUse = "Address already in use" // part of the server's log message
 )
 
 // Mode is a shutdown mode (PostgreSQL manual, "Shutting Down the Server").
@@ -93,6 +91,9 @@ func (s *Server) startFirst(ctx context.Context) (err error) {
 
 // Start restarts a stopped server on the same port.
 func (s *Server) Start(ctx context.Context) error {
+	if s.portIsInUse(ctx) { // PostgreSQL would start even if it can listen on only one of its addresses
+		return fmt.Errorf("pgserver: port %d: %w", s.port, syscall.EADDRINUSE)
+	}
 	logFile, err := os.Create(s.LogPath())
 	if err != nil {
 		return fmt.Errorf("pgserver: %w", err)
@@ -109,12 +110,8 @@ func (s *Server) Start(ctx context.Context) error {
 	ticker := time.NewTicker(probeEvery)
 	defer ticker.Stop()
 	for {
-		// Connect to the unix socket, because another server may use the TCP port: PostgreSQL starts even if it can listen on
-		// only one of its addresses.
+		// Connect to the unix socket, because pg_hba.conf may reject connections over TCP.
 		probeErr := s.exec(ctx, s.socketDSN(), "SELECT 1")
-		if strings.Contains(s.logTail(), addressInUse) {
-			return errors.Join(fmt.Errorf("pgserver: port %d: %s", s.port, addressInUse), s.Stop(Immediate))
-		}
 		if probeErr == nil {
 			return nil
 		}
@@ -126,6 +123,19 @@ func (s *Server) Start(ctx context.Context) error {
 		case <-ticker.C:
 		}
 	}
+}
+
+// portIsInUse reports whether somebody listens on the port, at any loopback address. It connects instead of listening,
+// because a process that is forked meanwhile would keep the listener open for a moment.
+func (s *Server) portIsInUse(ctx context.Context) bool {
+	dialer := net.Dialer{Timeout: startTimeout}
+	for host := range strings.SplitSeq(loopback(), ",") {
+		if conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(s.port))); err == nil {
+			_ = conn.Close()
+			return true
+		}
+	}
+	return false
 }
 
 // Stop shuts the server down. Its data is kept for Start.
@@ -180,30 +190,18 @@ func (s *Server) exec(ctx context.Context, dsn, sql string) error {
 	return nil
 }
 
-// SetHBA replaces pg_hba.conf and reloads it. The change applies to new connections.
+// SetHBA replaces pg_hba.conf and reloads it. The change applies to new connections. The lines must let the user
+// postgres connect over the unix socket.
 func (s *Server) SetHBA(ctx context.Context, lines ...string) error {
 	if err := s.writeHBA(lines); err != nil {
 		return fmt.Errorf("pgserver: %w", err)
 	}
-	// The server logs this line before it reads the file, and accepts no connections in between. So any reload that is
-	// logged from now on reads the new file.
-	const reloading = "received SIGHUP, reloading configuration files"
-	logged := strings.Count(s.Log(), reloading)
+	written := time.Now()
 	if err := s.process.Signal(syscall.SIGHUP); err != nil {
 		return fmt.Errorf("pgserver: %w", err)
 	}
-	ticker := time.NewTicker(probeEvery)
-	defer ticker.Stop()
-	for strings.Count(s.Log(), reloading) == logged {
-		select {
-		case <-s.process.Done():
-			return errors.New("pgserver: reload pg_hba.conf: the server has stopped")
-		case <-ctx.Done():
-			return fmt.Errorf("pgserver: reload pg_hba.conf: %w", context.Cause(ctx))
-		case <-ticker.C:
-		}
-	}
-	return nil
+	// The server loads its settings before it reads the file, and accepts no connections in between.
+	return s.await(ctx, "the server has reloaded pg_hba.conf", "SELECT pg_conf_load_time() >= $1", written)
 }
 
 // configure writes the configuration files of a new server.

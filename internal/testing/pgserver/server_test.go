@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -117,7 +118,7 @@ func TestSetHBAAppliesToNextConnection(t *testing.T) {
 	}
 }
 
-// SetHBA must not mistake the log line of an earlier reload for its own.
+// SetHBA must not mistake an earlier reload for its own.
 func TestSetHBAFailsIfServerDoesNotReload(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{})
 	if err := server.SetHBA(t.Context()); err != nil {
@@ -186,7 +187,7 @@ func TestStartFailsIfPortIsInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	if err := server.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "Address already in use") {
+	if err := server.Start(t.Context()); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("Start on a taken port = %v, want an error", err)
 	}
 }

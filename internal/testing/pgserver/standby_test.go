@@ -75,7 +75,7 @@ func TestStandbyStreamsUntilItIsPromoted(t *testing.T) {
 	if found, err := ask(t, primary, "SELECT count(*)::text FROM words WHERE word = 'promoted'"); found != "0" {
 		t.Errorf("the old primary has %s rows of the new one, %v", found, err)
 	}
-	if err := standby.Promote(t.Context()); err == nil || !strings.Contains(err.Error(), "recovery is not in progress") {
+	if err := standby.Promote(t.Context()); err == nil || !strings.Contains(err.Error(), "SQLSTATE 55000") {
 		t.Errorf("Promote of a primary = %v, want the server's error", err)
 	}
 }
