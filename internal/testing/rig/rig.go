@@ -4,6 +4,7 @@ package rig
 
 import (
 	"context"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/build"
+	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
@@ -79,9 +81,7 @@ func Serve(tb testing.TB, cmd *exec.Cmd) *Process {
 // Prometheus starts Prometheus with a configuration file and a folder for its data, and waits until it is ready.
 func Prometheus(tb testing.TB, config, data string) *Process {
 	tb.Helper()
-	p := Serve(tb, exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data))
-	p.await(tb, "ready to receive web requests")
-	return p
+	return serveReady(tb, exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data))
 }
 
 // Alertmanager starts Alertmanager with the content of a configuration file.
@@ -95,7 +95,36 @@ func Alertmanager(tb testing.TB, config string) *Process {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		tb.Fatal(err)
 	}
-	return Serve(tb, exec.Command(program, "--config.file="+file, "--storage.path="+folder, "--cluster.listen-address="))
+	return serveReady(tb,
+		exec.Command(program, "--config.file="+file, "--storage.path="+folder, "--cluster.listen-address="))
+}
+
+// serveReady starts Prometheus or Alertmanager on a free port, and waits until its readiness endpoint succeeds.
+func serveReady(tb testing.TB, cmd *exec.Cmd) *Process {
+	tb.Helper()
+	address, err := freeport.Address()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	request, err := http.NewRequestWithContext(tb.Context(), http.MethodGet, "http://"+address+"/-/ready", http.NoBody)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	request.Close = true
+	cmd.Args = append(cmd.Args, "--web.listen-address="+address)
+	p := Start(tb, cmd)
+	p.Address = address
+	client := &http.Client{Timeout: patience}
+	pgtest.Eventually(tb, patience, "the program is ready", func() (bool, string) {
+		p.requireRunning(tb)
+		response, err := client.Do(request)
+		if err != nil {
+			return false, err.Error()
+		}
+		defer response.Body.Close()
+		return response.StatusCode == http.StatusOK, response.Status
+	})
+	return p
 }
 
 // await waits until the log matches the pattern, and returns the match with its groups.
@@ -103,15 +132,21 @@ func (p *Process) await(tb testing.TB, pattern string) (match []string) {
 	tb.Helper()
 	expression := regexp.MustCompile(pattern)
 	pgtest.Eventually(tb, patience, "the log has "+pattern, func() (bool, string) {
-		select {
-		case <-p.ended:
-			tb.Fatal("the program has ended")
-		default:
-		}
+		p.requireRunning(tb)
 		match = expression.FindStringSubmatch(p.Log.String())
 		return match != nil, ""
 	})
 	return match
+}
+
+// requireRunning fails the test if the program has ended.
+func (p *Process) requireRunning(tb testing.TB) {
+	tb.Helper()
+	select {
+	case <-p.ended:
+		tb.Fatal("the program has ended")
+	default:
+	}
 }
 
 // slots limits the number of tools that run at the same time.
