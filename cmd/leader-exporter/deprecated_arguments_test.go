@@ -3,6 +3,7 @@ package main
 import (
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -21,7 +22,7 @@ func TestArgumentsOfTheFirstReleaseWork(t *testing.T) {
 		{"rules --no-config.check --lock @inner", exitOK, `lock="@inner"`},
 		{"rules --no-config.check --lock --version", exitOK, `lock="--version"`},
 		{"@loop", exitFailed, "@loop: exceeds the limit"},
-		{"@missing", exitFailed, "open missing: "},
+		{"@missing", exitFailed, "missing.*" + regexp.QuoteMeta(syscall.ENOENT.Error())},
 		{"rules --no-lock", exitFailed, "unknown flag: --no-lock"},
 		{"check --version", exitOK, "^leader-exporter version "},
 		{"rules --help-long", exitOK, "--group-by"},

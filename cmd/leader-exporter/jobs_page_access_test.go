@@ -43,7 +43,7 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 		strings.Replace(server.DSN("postgres"), "postgres@", "monitor@", 1)))))
 	e.awaitMetrics(t, []string{`leader_lock_up{target="a"} 1`})
 	e.awaitMetrics(t, []string{`leader_jobs_readable{datname="app",schemaname="",target="a"} 0`}, `leader_job_`)
-	e.awaitJobsProblem(t, "too many connections")
+	e.awaitJobsProblem(t, "SQLSTATE 53300") // too_many_connections
 	execIn(t, db, "ALTER ROLE monitor CONNECTION LIMIT -1")
 	execIn(t, db, e.awaitJobsProblem(t, "may not connect"))
 	grant := e.awaitJobsProblem(t, "may not read")
@@ -55,7 +55,7 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 	if _, err := migration.Exec(t.Context(), "BEGIN; LOCK billing.plexsphere_schedule"); err != nil {
 		t.Fatal(err)
 	}
-	e.awaitJobsProblem(t, "lock timeout")
+	e.awaitJobsProblem(t, "SQLSTATE 55P03") // lock_not_available
 	e.awaitMetrics(t, []string{`leader_jobs_readable{datname="app",schemaname="billing",target="a"} 0`}, `leader_job_`)
 	if _, err := migration.Exec(t.Context(), "ROLLBACK"); err != nil {
 		t.Fatal(err)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -275,7 +277,8 @@ func TestLocksReadsEachServerOnce(t *testing.T) {
 		}
 	}
 	_, table, problems := command(t, "locks", config)
-	reasons := regexp.MustCompile(`target down: .*refused.*\n.*target standby: the server is a hot standby`)
+	refused := regexp.QuoteMeta(syscall.ECONNREFUSED.Error())
+	reasons := regexp.MustCompile(`target down: .*` + refused + `.*\n.*target standby: the server is a hot standby`)
 	if !reasons.MatchString(problems) || strings.Contains(table, "KEY=4") {
 		t.Errorf("want both reasons, and no settings for the standby:\n%s%s", table, problems)
 	}
@@ -325,7 +328,8 @@ func TestLocksGivesUpOnAServerThatHangs(t *testing.T) {
 	}
 	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
 	code, _, problems := command(t, "locks", "--poll.timeout=50ms")
-	if code != exitFailed || !regexp.MustCompile(`^.*locks: .*(timeout|deadline).*\n$`).MatchString(problems) {
+	timeout := regexp.QuoteMeta(context.DeadlineExceeded.Error()) + "|" + regexp.QuoteMeta(os.ErrDeadlineExceeded.Error())
+	if code != exitFailed || !regexp.MustCompile(`^.*locks: .*(`+timeout+`).*\n$`).MatchString(problems) {
 		t.Errorf("exit code %d\n%s", code, problems)
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"net/http"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -30,6 +32,7 @@ func TestMain(m *testing.M) {
 
 // TestScripts runs the scripts in testdata. Each has an empty database ($DSN), a database that does not answer ($DOWN),
 // a free address ($ADDRESS), the path of this repository ($REPOSITORY) and the command await.
+// $ENOENT and similar variables contain Go's text for that error. In a pattern, write ${ENOENT@R}.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
@@ -40,6 +43,12 @@ func TestScripts(t *testing.T) {
 			env.Setenv("DSN", pgtest.Database(tb).DSN)
 			env.Setenv("DOWN", "postgres://postgres@"+freeAddress(tb)+"/postgres?sslmode=disable")
 			env.Setenv("ADDRESS", freeAddress(tb))
+			for name, err := range map[string]error{
+				"EADDRINUSE": syscall.EADDRINUSE, "ECONNREFUSED": syscall.ECONNREFUSED, "ENOENT": syscall.ENOENT,
+				"ENOSPC": syscall.ENOSPC, "ERRSYNTAX": strconv.ErrSyntax,
+			} {
+				env.Setenv(name, err.Error())
+			}
 			repository, err := filepath.Abs("../..")
 			env.Setenv("REPOSITORY", repository)
 			return err

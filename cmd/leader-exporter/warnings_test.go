@@ -58,7 +58,7 @@ func TestEmptyPasswordFileIsNamedInAWarningAndInTheRefusedLogin(t *testing.T) {
 	if code, _, warnings := command(t, "--config.check"); code != exitOK || !strings.Contains(warnings, want) {
 		t.Errorf("--config.check: exit code %d\n%s", code, warnings)
 	}
-	want = `password authentication failed for user "watcher" (` + want + ")"
+	want = " (" + want + ") (SQLSTATE 28P01)" // invalid_password
 	if code, _, problem := command(t, "check"); code != exitFailed || !strings.Contains(problem, want) {
 		t.Errorf("check: exit code %d\n%s", code, problem)
 	}

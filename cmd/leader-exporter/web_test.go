@@ -105,7 +105,8 @@ func TestTermsReadsFromAProtectedExporter(t *testing.T) {
 		if code != want || strings.Contains(problem, "wrong") {
 			t.Errorf("%s: exit code %d, want %d: %s", login, code, want, problem)
 		}
-		if want == exitFailed && !strings.Contains(problem, "401 Unauthorized: set --http.config.file") {
+		advice := "401 " + http.StatusText(http.StatusUnauthorized) + ": set --http.config.file"
+		if want == exitFailed && !strings.Contains(problem, advice) {
 			t.Errorf("%s: the error does not say where to set the password: %s", login, problem)
 		}
 	}
@@ -161,7 +162,7 @@ func TestFailedHandshakesDoNotFillTheLog(t *testing.T) {
 	}
 	debug := 0
 	for line := range strings.Lines(e.log.String()) {
-		if strings.Contains(line, "TLS handshake error") && strings.Contains(line, "level=DEBUG") {
+		if strings.Contains(line, `msg="HTTP server"`) && strings.Contains(line, "level=DEBUG") {
 			debug++
 		}
 	}
