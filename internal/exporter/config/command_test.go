@@ -2,7 +2,10 @@ package config_test
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -36,12 +39,13 @@ func TestPasswordOfCommandIsUsedForFiveMinutes(t *testing.T) {
 // The output can be a password even if the command fails.
 func TestErrorOfCommandShowsStderrOnly(t *testing.T) {
 	runs := filepath.Join(t.TempDir(), "runs")
+	want := fmt.Sprintf("password_command: %v: no such profile", exec.Command("sh", "-c", "exit 3").Run())
 	synctest.Test(t, func(t *testing.T) {
 		connect := source("echo run >>" + runs + "; echo S3CRET; echo 'no such\nprofile' >&2; exit 3").Connector(t.Context())
 		for _, pause := range []time.Duration{time.Second, 10 * time.Second, time.Second} {
 			_, err := connect()
-			if err == nil || err.Error() != "password_command: exit status 3: no such profile" {
-				t.Errorf("error %v", err)
+			if err == nil || err.Error() != want {
+				t.Errorf("error %v, want %s", err, want)
 			}
 			time.Sleep(pause)
 		}
@@ -95,7 +99,7 @@ func TestCommandIsKilledWhenTheExporterStops(t *testing.T) {
 		t.Fatal(err)
 	}
 	cancel()
-	if err := <-failed; err == nil || !strings.Contains(err.Error(), "context canceled") {
+	if err := <-failed; !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v", err)
 	}
 	for begin := time.Now(); isRunning(pid); time.Sleep(time.Millisecond) {

@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +15,12 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
+
+// openError returns Go's text for the attempt to open a file that does not exist.
+func openError(path string) string {
+	_, err := os.ReadFile(path)
+	return err.Error()
+}
 
 // write creates a file and returns its path.
 func write(t *testing.T, content string) string {
@@ -141,7 +148,7 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 		},
 		"no such file": {
 			"targets:\n  - name: a\n    dsn_file: /no/such/file\n",
-			[]string{":3: targets[0].dsn_file: open /no/such/file: no such file or directory"},
+			[]string{":3: targets[0].dsn_file: " + openError("/no/such/file")},
 		},
 		"password file and command": {
 			"targets:\n  - name: a\n    dsn: host=h\n    password_file: /f\n    password_command: [cat, /f]\n",
@@ -157,7 +164,7 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 		},
 		"secret as a command": {
 			"targets:\n  - name: a\n    dsn: host=h\n    password_command: [S3CRET]\n",
-			[]string{":4: targets[0].password_command: executable file not found in $PATH"},
+			[]string{":4: targets[0].password_command: " + exec.ErrNotFound.Error()},
 		},
 		"secret as a file": {
 			"targets:\n  - name: a\n    dsn: host=h\n    password_file: S3CRET\n",
@@ -258,7 +265,7 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 		})
 	}
 	if _, err := config.Load("/no/such/file"); err == nil ||
-		!strings.Contains(err.Error(), "--config.file: open /no/such/file") {
+		!strings.Contains(err.Error(), "--config.file: "+openError("/no/such/file")) {
 		t.Errorf("a missing file: %v", err)
 	}
 }
@@ -292,7 +299,7 @@ func TestTargetStaysEqualWhenItsLineChanges(t *testing.T) {
 			}
 		}
 		if _, err := source.ConnConfig(); err == nil ||
-			!strings.HasPrefix(err.Error(), path+": "+key+": open /no/such/file") {
+			!strings.HasPrefix(err.Error(), path+": "+key+": "+openError("/no/such/file")) {
 			t.Errorf("%v; want the file and %s in it", err, key)
 		}
 	}

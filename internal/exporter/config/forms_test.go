@@ -114,9 +114,9 @@ func TestAmbiguousConnectionStringIsRefusedWithItsCause(t *testing.T) {
 		"db.host=h\ndb.name=app":                      "settings of another program",
 		"user=u dbname=postgres://u:S3CRET@h/app":     "is a URL",
 		"host=h sslrootcert=" + write(t, "\ufeffabc"): "byte order mark",
-		"host=h sslrootcert=/none/ca.crt":             "sslrootcert: open /none/ca.crt: no such file",
+		"host=h sslrootcert=/none/ca.crt":             "sslrootcert: " + openError("/none/ca.crt"),
 		"host=h sslrootcert=S3CRET":                   "sslrootcert: cannot read the file",
-		"host=h sslcert=/none/a sslkey=/none/b":       "sslkey: open /none/b: no such file",
+		"host=h sslcert=/none/a sslkey=/none/b":       "sslkey: " + openError("/none/b"),
 		strings.Repeat("host=h ", 10_000):             "limit of 64 KiB",
 	} {
 		_, err := config.Source{DSN: dsn}.ConnConfig()

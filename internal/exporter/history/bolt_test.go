@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -107,7 +108,7 @@ func TestFullDiskDuringConversionLosesNothing(t *testing.T) {
 			s.Record("eu", changed(ended(1, 2, 1)))
 			synctest.Wait()
 			lift()
-			wantError(t, s.Err(), "file too large")
+			wantError(t, s.Err(), syscall.EFBIG.Error())
 			same(t, "terms", all(t, s, history.Query{}), want)
 			left, _ := filepath.Glob(path + "*.tmp")
 			same(t, "files that take room on the full disk", left, []string(nil))

@@ -222,7 +222,7 @@ func TestFullDiskLosesNoTerms(t *testing.T) {
 		same(t, "terms in the file", inFile(t, path), eu(ended(1, 2, 1)))
 		want := eu(ended(5, 6, 3), ended(3, 4, 2), ended(1, 2, 1))
 		same(t, "terms", all(t, s, history.Query{}), want)
-		if lines := logs.With(""); len(lines) != 1 || !strings.HasSuffix(lines[0], "error=file too large") {
+		if lines := logs.With(""); len(lines) != 1 || !strings.HasSuffix(lines[0], "error="+syscall.EFBIG.Error()) {
 			t.Errorf("log %q", lines)
 		}
 		if left, err := filepath.Glob(path + ".tmp"); err != nil || left != nil {

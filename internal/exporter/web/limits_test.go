@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -43,6 +45,12 @@ func TestOnlyTheLogSaysWhyTheHistoryCannotBeRead(t *testing.T) {
 	}
 }
 
+// escapeError returns Go's text for a malformed escape in a URL, as it appears within a JSON string.
+func escapeError(escape string) string {
+	quoted := strconv.Quote(url.EscapeError(escape).Error())
+	return quoted[1 : len(quoted)-1]
+}
+
 // A response reports only the first few mistakes of a request, and shortens their values.
 func TestErrorResponsesAreShort(t *testing.T) {
 	r := newRig(t)
@@ -54,7 +62,7 @@ func TestErrorResponsesAreShort(t *testing.T) {
 	for path, want := range map[string]string{
 		"/api/v1/locks?" + many:             "parameter a: unknown, want one of",
 		"/api/v1/locks?" + long:             "unknown, want one of target",
-		"/api/v1/locks?target=a%" + long:    "invalid URL escape",
+		"/api/v1/locks?target=a%" + long:    escapeError("%xx"),
 		"/api/v1/terms?from=" + long:        "not an RFC 3339 time",
 		"/api/v1/terms?gaps=" + long:        "neither true nor false",
 		"/api/v1/terms?limit=" + long:       "not an integer",

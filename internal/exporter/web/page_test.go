@@ -114,7 +114,7 @@ func TestUnknownPathsAndMethodsAreRejected(t *testing.T) {
 		}
 	}
 	if got := r.get("/api/v1/terms?from=2026-12-01T00:00:00Z&to=%zz&lock=a").Body.String(); !strings.Contains(got,
-		`query: \"to=%zz\": invalid URL escape`) {
+		`query: \"to=%zz\": `+escapeError("%zz")) {
 		t.Errorf("a malformed query: %s", got)
 	}
 }
