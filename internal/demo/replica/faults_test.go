@@ -3,6 +3,7 @@ package replica_test
 import (
 	"fmt"
 	"net/http"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -17,14 +18,15 @@ func TestLoopThatFailsIsVisibleAndOthersContinue(t *testing.T) {
 	const (
 		loop     = "actions-timeout"
 		failed   = `level=WARN msg="background loop tick failed" loop=actions-timeout error="broken on purpose"`
-		panicked = `level=ERROR msg="background loop tick panicked" loop=actions-timeout panic="%s" stack="goroutine `
+		panicked = `level=ERROR msg="background loop tick panicked" loop=actions-timeout panic="%s" stack="%s `
 		probe    = `plexsphere: background loop "actions-timeout": tick panicked: `
 	)
+	stack := strings.Fields(string(debug.Stack()))[0] // how a stack trace begins
 	for way, tc := range map[string]struct{ probe, line, result string }{
 		"error": {"broken on purpose", failed, "error"},
-		"panic": {probe + "broken on purpose", fmt.Sprintf(panicked, "broken on purpose"), "panic"},
+		"panic": {probe + "broken on purpose", fmt.Sprintf(panicked, "broken on purpose", stack), "panic"},
 		"goexit": {
-			probe + "runtime.Goexit was called", fmt.Sprintf(panicked, "runtime.Goexit was called"), "panic",
+			probe + "runtime.Goexit was called", fmt.Sprintf(panicked, "runtime.Goexit was called", stack), "panic",
 		},
 		"hang": {},
 	} {

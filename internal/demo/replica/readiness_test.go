@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/demo/replica"
@@ -26,12 +27,13 @@ func TestReadyzFollowsTheReadinessTable(t *testing.T) {
 	leader.awaitLeader(t)
 	expect(leader, "leader, last tick succeeded", http.StatusOK)
 
-	const broken = `ERROR: column "state" does not exist (SQLSTATE 42703)`
+	const prefix, undefinedColumn = "workload: invitations-expire: ", "(SQLSTATE 42703)"
 	exec(t, admin, breaks)
 	expect(leader, "leader, last tick failed", http.StatusServiceUnavailable)
 	_, answer := leader.readiness(t)
-	if got, want := answer.Probes["invitations-expire"].Error, "workload: invitations-expire: "+broken; got != want {
-		t.Errorf("probe %q, want %q", got, want)
+	got := answer.Probes["invitations-expire"].Error
+	if !strings.HasPrefix(got, prefix) || !strings.HasSuffix(got, undefinedColumn) {
+		t.Errorf("probe %q, want %q and an error with %s", got, prefix, undefinedColumn)
 	}
 	if !answer.Probes["approvals-expire"].OK || !answer.Probes["workers"].OK {
 		t.Errorf("other probes fail too: %v", answer.Probes)

@@ -8,8 +8,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -274,7 +272,7 @@ func TestReplicaWaitsForAConnection(t *testing.T) {
 	t.Parallel()
 	const most = 30
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{
-		"max_connections": fmt.Sprint(most), "superuser_reserved_connections": "0",
+		"max_connections": fmt.Sprint(most), "superuser_reserved_connections": "0", "log_line_prefix": "SQLSTATE %e ",
 	}})
 	var crowd []*pgx.Conn
 	for range most {
@@ -282,8 +280,8 @@ func TestReplicaWaitsForAConnection(t *testing.T) {
 	}
 	r := start(t, server.DSN("postgres"))
 	pgtest.Eventually(t, patience, "the server has refused the replica", func() (bool, string) {
-		log, err := os.ReadFile(filepath.Join(server.SocketFolder(), "log"))
-		return strings.Contains(string(log), "too many clients"), fmt.Sprint(err)
+		log := server.Log()
+		return strings.Contains(log, "SQLSTATE 53300"), log // too_many_connections
 	})
 	select {
 	case err := <-r.returned:
@@ -334,7 +332,7 @@ func TestBootPassTimesOut(t *testing.T) {
 	r.await(t, "it has booted", func() bool {
 		_, answer := r.readiness(t)
 		_, boots := answer.Probes[replica.Booting]
-		return !boots && strings.Contains(answer.Probes["invitations-expire"].Error, "deadline exceeded")
+		return !boots && strings.Contains(answer.Probes["invitations-expire"].Error, context.DeadlineExceeded.Error())
 	})
 	if n := r.count(t, "plexsphere_worker_up.* 1"); n != len(workers()) {
 		t.Errorf("%d workers run in a replica that has booted, want %d", n, len(workers()))

@@ -26,7 +26,7 @@ func TestRefusalOfGrafanaIsPrinted(t *testing.T) {
 		say: func(format string, args ...any) { fmt.Fprintf(&out, format, args...) },
 	}
 	s.showInGrafana(t.Context())
-	const want = "Grafana does not show the demo: POST /api/datasources: 401 Unauthorized: "
+	want := "Grafana does not show the demo: POST /api/datasources: 401 " + http.StatusText(http.StatusUnauthorized) + ": "
 	if !strings.HasPrefix(out.String(), want) || strings.Contains(out.String(), "guess") {
 		t.Errorf("%q; want %q", out.String(), want)
 	}
