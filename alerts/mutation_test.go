@@ -80,20 +80,19 @@ func survivors(t *testing.T, alert string, mutants []mutant) map[int]bool {
 	if out, err := rig.Promtool(t, "check", "rules", writeMutants(t, dir, mutants, alive)); err != nil {
 		removeDetected(out)
 	}
-	for _, suite := range smallSuites(t, alert) {
-		for len(alive) > 0 {
-			writeMutants(t, dir, mutants, alive)
-			out, err := rig.Promtool(t, "test", "rules", writeTests(t, dir, suite, alert, alive))
-			before := len(alive)
-			removeDetected(out)
-			if err != nil && len(alive) == before {
-				t.Fatalf("%v, but promtool names no mutant:\n%.2000s", err, out)
-			}
-			// A test ends early if a rule cannot be evaluated. Then it has to run again without that rule.
-			if !strings.Contains(out, ", err: ") {
-				break
-			}
+	for suites := smallSuites(t, alert); len(suites) > 0 && len(alive) > 0; suites = suites[1:] {
+		writeMutants(t, dir, mutants, alive)
+		out, err := rig.Promtool(t, "test", "rules", writeTests(t, dir, suites[0], alert, alive))
+		if err == nil {
+			continue
 		}
+		before := len(alive)
+		removeDetected(out)
+		if len(alive) == before {
+			t.Fatalf("%v, but promtool names no mutant:\n%.2000s", err, out)
+		}
+		// A test ends early if a rule cannot be evaluated. So the suite runs again at the end, when few mutants are left.
+		suites = append(suites, suites[0])
 	}
 	return alive
 }
