@@ -1,6 +1,7 @@
 package alerts_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http/httptest"
 	"os"
@@ -52,11 +53,16 @@ func TestScrapeJobOfTheManualRenamesAGauge(t *testing.T) {
 	await := func(want ...string) {
 		t.Helper()
 		pgtest.Eventually(t, time.Minute, fmt.Sprint(want), func() (bool, string) {
-			answer, err := rig.Promtool(t, "query", "instant", "http://"+server.Address,
+			answer, err := rig.Promtool(t, "query", "instant", "--format=json", "http://"+server.Address,
 				`label_join({__name__=~".*leader.*"}, "series", " ", "job", "__name__", "role")`)
+			if err != nil {
+				return false, fmt.Sprint(answer, err)
+			}
+			var samples []struct{ Metric map[string]string }
+			err = json.Unmarshal([]byte(answer), &samples)
 			var got []string
-			for _, match := range regexp.MustCompile(`series="(.*?) ?"`).FindAllStringSubmatch(answer, -1) {
-				got = append(got, match[1])
+			for _, sample := range samples {
+				got = append(got, strings.TrimSpace(sample.Metric["series"]))
 			}
 			slices.Sort(got)
 			return err == nil && slices.Equal(got, want), fmt.Sprint(got, err)

@@ -1,6 +1,7 @@
 package alerts_test
 
 import (
+	"regexp/syntax"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 )
 
 func TestRulesReportAllInvalidParams(t *testing.T) {
+	_, badPattern := syntax.Parse("(", syntax.Perl)
 	for _, test := range []struct {
 		name   string
 		params alerts.Params
@@ -57,7 +59,7 @@ func TestRulesReportAllInvalidParams(t *testing.T) {
 		{"selector without a comma", alerts.Params{Selector: `a="1" b="2"`}, []string{`Selector: `}},
 		{"selector with single quotes", alerts.Params{Selector: `a='1'`}, []string{`Selector: `}},
 		{"selector with a bad escape", alerts.Params{Selector: `a="\q"`}, []string{`Selector: "\q" is not a quoted value`}},
-		{"selector with a bad pattern", alerts.Params{Selector: `a=~"("`}, []string{`Selector: error parsing regexp`}},
+		{"selector with a bad pattern", alerts.Params{Selector: `a=~"("`}, []string{"Selector: " + badPattern.Error()}},
 		{
 			"runbooks",
 			alerts.Params{RunbookBaseURL: "docs/runbooks"},
