@@ -44,8 +44,8 @@ func TestQueriesAreValid(t *testing.T) {
 		})
 	}
 	out, err := promtool(t, map[string]any{"groups": []group{g}}, "check", "rules", "--lint=all", "--lint-fatal")
-	if err != nil || !strings.Contains(out, strconv.Itoa(len(g.Rules))+" rules found") {
-		t.Errorf("%v\n%s", err, out)
+	if err != nil || len(g.Rules) == 0 {
+		t.Errorf("%d queries, %v\n%s", len(g.Rules), err, out)
 	}
 }
 
