@@ -1,8 +1,6 @@
 package prometheus_test
 
 import (
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -33,14 +31,8 @@ func TestExampleConfig(t *testing.T) {
 
 func TestExampleConfigIsValid(t *testing.T) {
 	t.Parallel()
-	rules, err := os.ReadFile(prometheus.RuleFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	found := fmt.Sprintf("SUCCESS: %d rules found", strings.Count(string(rules), "- alert: ")+
-		strings.Count(string(rules), "- record: "))
 	out, err := rig.Promtool(t, "check", "config", "prometheus.yml")
-	if err != nil || !strings.Contains(out, found) {
-		t.Errorf("%v\n%s", err, out)
+	if err != nil || !strings.Contains(out, prometheus.RuleFile) {
+		t.Errorf("%v; want that promtool also checks %s:\n%s", err, prometheus.RuleFile, out)
 	}
 }
