@@ -102,11 +102,16 @@ func TestLeaderMovesOnRequest(t *testing.T) {
 
 func TestExampleForKubernetesExitsWithoutItsDatabase(t *testing.T) {
 	t.Parallel()
-	db := pgtest.Database(t)
-	program := startProgram(t, replace(t, example(t, "kubernetes"), ":9090", "localhost:0"), db,
-		"DATABASE_URL="+db.Server.DSN("missing"))
-	program.await(t, `"missing" does not exist`)
-	program.await(t, "exit status 1")
+	path := filepath.Join(t.TempDir(), "main")
+	source := replace(t, example(t, "kubernetes"), ":9090", "localhost:0")
+	if err := os.WriteFile(path+".go", []byte(source), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, "go build -o "+path+" "+path+".go") // go run does not pass on the exit code
+	env := append(os.Environ(), "DATABASE_URL="+pgtest.Database(t).Server.DSN("missing"))
+	program := startTerminal(t, root, env, path+` || echo "exit code $?."`)
+	program.await(t, "SQLSTATE 3D000") // invalid_catalog_name
+	program.await(t, "exit code 1.")
 }
 
 func TestScheduledExampleWritesInvoices(t *testing.T) {

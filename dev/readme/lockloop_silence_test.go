@@ -1,6 +1,8 @@
 package readme
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,17 +22,22 @@ func TestSilenceOfTheGuideMutesOnlyTheFalsePage(t *testing.T) {
 	for _, alert := range []string{"Missing deployment=prod", "Missing deployment=test", "Multiple deployment=prod"} {
 		shell(t, amtool+" alert add alertname=BackgroundLeader"+alert)
 	}
-	awaitSilenced := func(want int) (silenced string) {
+	awaitSilenced := func(want ...string) {
 		pgtest.Eventually(t, maxWait, "the silence applies to the right alerts", func() (bool, string) {
-			silenced = shell(t, amtool+" alert query --silenced --output=extended")
-			return strings.Count(silenced, "alertname=") == want, silenced
+			out := shell(t, amtool+" alert query --silenced --output=json 2>/dev/null")
+			var alerts []struct{ Labels map[string]string }
+			if err := json.Unmarshal([]byte(out), &alerts); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+			var silenced []string
+			for _, alert := range alerts {
+				silenced = append(silenced, alert.Labels["alertname"]+" "+alert.Labels["deployment"])
+			}
+			return slices.Equal(silenced, want), out
 		})
-		return silenced
 	}
 	id := shell(t, command("silence add")+`echo "$silence"`)
-	if silenced := awaitSilenced(1); !strings.Contains(silenced, `alertname="BackgroundLeaderMissing" deployment="prod"`) {
-		t.Errorf("silenced:\n%s", silenced)
-	}
+	awaitSilenced("BackgroundLeaderMissing prod")
 	shell(t, command("silence expire"), "silence="+strings.TrimSpace(id))
-	awaitSilenced(0)
+	awaitSilenced()
 }

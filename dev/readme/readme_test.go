@@ -79,7 +79,7 @@ func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	second.await(t, report)
 	second.pressCtrlC(t)
 	if twice := shellIn(t, folder, append(env, "DATABASE_URL="+db.DSN, "LC_ALL=C"),
-		commands("FROM invoices GROUP BY due")); !strings.Contains(twice, "(0 rows)") {
+		replace(t, commands("FROM invoices GROUP BY due"), "psql ", "psql -X --tuples-only --no-align ")); twice != "" {
 		t.Errorf("invoices were written twice:\n%s", twice)
 	}
 	var isComplete bool

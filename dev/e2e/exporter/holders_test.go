@@ -61,7 +61,7 @@ func startWithEachState(t *testing.T) *exporter {
 	e := startExporter(t, "--poll.timeout=1m", "--config.file="+newFile(t, fmt.Sprintf(`targets: [
 		{name: one, dsn: %q, labels: {deployment: one}}, {name: two, dsn: %q}, {name: three, dsn: %q},
 		{name: four, dsn: "postgres://%s"}]`, one.DSN, two.DSN, one.Server.DSN("missing"), silent.Addr())))
-	e.awaitBody(t, "/api/v1/locks?target=three", "does not exist")
+	e.awaitBody(t, "/api/v1/locks?target=three", "SQLSTATE 3D000") // invalid_catalog_name
 	startReplica(t, one, "api-1")
 	e.awaitBody(t, "/api/v1/locks?target=one", "api-1")
 	e.awaitBody(t, "/api/v1/jobs?target=one", "send-invoices")

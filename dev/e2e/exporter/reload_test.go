@@ -21,7 +21,7 @@ func TestOtherSitesCannotReload(t *testing.T) {
 	t.Cleanup(site.Close)
 	b := startBrowser(t)
 	b.open(t, site.URL)
-	b.awaitText(t, "body", "cross-origin request")
+	b.awaitText(t, "body", crossOriginRefusal())
 	const reloaded = `msg="configuration reloaded"`
 	if strings.Contains(e.log.String(), reloaded) {
 		t.Error("a page of another site has reloaded the configuration")
@@ -32,4 +32,13 @@ func TestOtherSitesCannotReload(t *testing.T) {
 	pgtest.Eventually(t, patience, reloaded, func() (bool, string) {
 		return strings.Count(e.log.String(), reloaded) == 1, e.log.String()
 	})
+}
+
+// crossOriginRefusal returns Go's response to a form from another port of the same host.
+func crossOriginRefusal() string {
+	request := httptest.NewRequest(http.MethodPost, "/", nil)
+	request.Header.Set("Sec-Fetch-Site", "same-site")
+	response := httptest.NewRecorder()
+	http.NewCrossOriginProtection().Handler(http.NotFoundHandler()).ServeHTTP(response, request)
+	return strings.TrimSpace(response.Body.String())
 }

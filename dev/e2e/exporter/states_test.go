@@ -152,7 +152,7 @@ func TestStatusPageInEachState(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b.awaitText(t, ".why", `role "leader_exporter" is not permitted to log in`)
+	b.awaitText(t, ".why", "SQLSTATE 28000") // invalid_authorization_specification
 	b.requireState(t, "unknown", "^Unknown who leads, for .*; last: api-7d9f-m4p$", amber, lightAmber)
 }
 

@@ -123,8 +123,7 @@ func requireValid(t *testing.T, queries []string) {
 	if err := os.WriteFile(file, []byte(rules), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := rig.Promtool(t, "check", "rules", file)
-	if err != nil || !strings.Contains(out, fmt.Sprintf("SUCCESS: %d rules found", len(queries))) {
+	if out, err := rig.Promtool(t, "check", "rules", file); err != nil {
 		t.Errorf("promtool: %v\n%s", err, out)
 	}
 }

@@ -1,6 +1,7 @@
 package runbook_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
@@ -32,14 +33,21 @@ func requireSilence(t *testing.T, command runbook.Command, values map[string]str
 	if out, code := shell(t, t.TempDir(), "set -e\n"+script); code != 0 {
 		t.Fatal(out)
 	}
-	const page = `alertname="BackgroundLeaderMissing" `
-	want := []string{page + `datname="preview" deployment="prod"`}
+	const page = "BackgroundLeaderMissing prod/"
+	want := []string{page + "preview"}
 	if !strings.Contains(command.Text, "datname") {
-		want = append(want, page+`datname="shop" deployment="prod"`, page+`deployment="prod"`)
+		want = []string{page, page + "preview", page + "shop"}
 	}
 	pgtest.Eventually(t, time.Minute, "only these pages are silenced", func() (bool, string) {
-		out, _ := shell(t, t.TempDir(), amtool+" alert query --silenced --output=extended")
-		silenced := regexp.MustCompile(`alertname=.*"`).FindAllString(out, -1)
+		out, _ := shell(t, t.TempDir(), amtool+" alert query --silenced --output=json 2>/dev/null")
+		var alerts []struct{ Labels map[string]string }
+		if err := json.Unmarshal([]byte(out), &alerts); err != nil {
+			return false, fmt.Sprint(out, err)
+		}
+		var silenced []string
+		for _, alert := range alerts {
+			silenced = append(silenced, alert.Labels["alertname"]+" "+alert.Labels["deployment"]+"/"+alert.Labels["datname"])
+		}
 		slices.Sort(silenced)
 		return slices.Equal(silenced, want), out
 	})

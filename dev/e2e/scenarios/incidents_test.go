@@ -45,7 +45,7 @@ func rotatedPassword() scenario {
 			d.exec(t, endSessions)
 		},
 		heal: func(t *testing.T, d *testDeployment) {
-			d.consult(t, "BackgroundLeaderMissing", "leader-exporter check", "password authentication failed")
+			d.consult(t, "BackgroundLeaderMissing", "leader-exporter check", "SQLSTATE 28P01") // invalid_password
 			requireAdvice(t, "BackgroundLeaderMissing", d.log(t, "plexsphere-1"), "Give the replicas the right password")
 			d.DSN = strings.Replace(d.DSN, ":old@", ":new@", 1)
 			d.restart(t, nil, d.Replicas...)
@@ -155,7 +155,7 @@ func refusedExporter() scenario {
 			d.exec(t, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '"+role+"'")
 		},
 		heal: func(t *testing.T, d *testDeployment) {
-			d.consult(t, "LeaderExporterTargetDown", "leader-exporter check", "is not permitted to log in")
+			d.consult(t, "LeaderExporterTargetDown", "leader-exporter check", "SQLSTATE 28000") // the role may not log in
 			d.consult(t, "LeaderExporterTargetDown", "ALTER ROLE", "ALTER ROLE")
 		},
 	}

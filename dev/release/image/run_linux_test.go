@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -49,7 +50,7 @@ func TestPulledImageServesMetricsInAnEmptyRoot(t *testing.T) {
 	// The image contains the certificates of public authorities, which did not sign that of the test.
 	e := start(t, image, root, dsn)
 	pgtest.Eventually(t, patience, "the exporter refuses the certificate", func() (bool, string) {
-		return strings.Contains(e.log.String(), "certificate signed by unknown authority"), e.log.String()
+		return strings.Contains(e.log.String(), x509.UnknownAuthorityError{}.Error()), e.log.String()
 	})
 	e.stop(t)
 
