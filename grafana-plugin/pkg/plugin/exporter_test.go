@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -117,7 +118,8 @@ func TestUnreachableExporterIsADownstreamError(t *testing.T) {
 			t.Errorf("%s: %v, source %q", kind, answer.Error, answer.ErrorSource)
 		}
 	}
-	if status, body := call(t, d, "targets"); status != http.StatusBadGateway || !strings.Contains(body, "refused") {
+	refused := syscall.ECONNREFUSED.Error()
+	if status, body := call(t, d, "targets"); status != http.StatusBadGateway || !strings.Contains(body, refused) {
 		t.Errorf("targets: %d %s", status, body)
 	}
 	noAddress := instance(t, backend.DataSourceInstanceSettings{})
