@@ -35,7 +35,7 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 
 	copyEdited(t, folder, "alerts/alertmanager.example.yml",
 		"http://127.0.0.1:9099", webhooks.URL, "(30s|5m)\n", "200ms\n")
-	alertmanager := serveScript(t, folder, "exec prometheus-"+commands[2], "--cluster.listen-address=")
+	alertmanager := rig.ServeReady(t, scriptIn(folder, "exec prometheus-"+commands[2], "--cluster.listen-address="))
 	job, scraped := `  - job_name: plexsphere\n(    .*\n)+`, ""
 	if len(replicas) > 0 {
 		job, scraped = `api-1:9090.*api-3:9090`, strings.Join(replicas, `", "`)
@@ -50,7 +50,7 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 	if err != nil {
 		t.Fatal(err)
 	}
-	return pages, serveScript(t, folder, "exec "+commands[1]).Address
+	return pages, rig.ServeReady(t, scriptIn(folder, "exec "+commands[1])).Address
 }
 
 // copyEdited copies a file of the repository into the folder, and returns its new path. The changes are pairs of a
@@ -73,7 +73,12 @@ func copyEdited(t *testing.T, folder, path string, changes ...string) string {
 // serveScript runs a script in the folder. Its last command gets the flags, and the one that rig.Serve adds.
 func serveScript(t *testing.T, folder, script string, flags ...string) *rig.Process {
 	t.Helper()
+	return rig.Serve(t, scriptIn(folder, script, flags...))
+}
+
+// scriptIn returns a command that runs the script in the folder. The script's last command gets all further arguments.
+func scriptIn(folder, script string, flags ...string) *exec.Cmd {
 	cmd := exec.Command("sh", append([]string{"-e", "-c", script + ` "$@"`, "sh"}, flags...)...)
 	cmd.Dir = folder
-	return rig.Serve(t, cmd)
+	return cmd
 }

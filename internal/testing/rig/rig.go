@@ -81,7 +81,7 @@ func Serve(tb testing.TB, cmd *exec.Cmd) *Process {
 // Prometheus starts Prometheus with a configuration file and a folder for its data, and waits until it is ready.
 func Prometheus(tb testing.TB, config, data string) *Process {
 	tb.Helper()
-	return serveReady(tb, exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data))
+	return ServeReady(tb, exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data))
 }
 
 // Alertmanager starts Alertmanager with the content of a configuration file.
@@ -95,12 +95,12 @@ func Alertmanager(tb testing.TB, config string) *Process {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		tb.Fatal(err)
 	}
-	return serveReady(tb,
+	return ServeReady(tb,
 		exec.Command(program, "--config.file="+file, "--storage.path="+folder, "--cluster.listen-address="))
 }
 
-// serveReady starts Prometheus or Alertmanager on a free port, and waits until its readiness endpoint succeeds.
-func serveReady(tb testing.TB, cmd *exec.Cmd) *Process {
+// ServeReady starts Prometheus or Alertmanager on a free port, and waits until its readiness endpoint succeeds.
+func ServeReady(tb testing.TB, cmd *exec.Cmd) *Process {
 	tb.Helper()
 	address, err := freeport.Address()
 	if err != nil {
