@@ -15,8 +15,8 @@ function columns(all) {
   const options = { indexByName: byName((_, i) => i), renameByName: byName((name) => all[name][0]) };
   return {
     transformations: [only(Object.keys(all)), { id: 'organize', options }],
-    overrides: Object.entries(all).map(([name, [, width]]) =>
-      width ? override(name, 'custom.width', width) : override(name, 'custom.wrapText', true)
+    overrides: Object.values(all).map(([title, width]) =>
+      width ? override(title, 'custom.width', width) : override(title, 'custom.wrapText', true)
     ),
   };
 }

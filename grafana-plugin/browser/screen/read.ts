@@ -49,9 +49,11 @@ export function readGraph(panel: Element) {
   return { legend, painted: colors.filter((name) => /^[a-z-]+$/.test(name)).sort() };
 }
 
-/** illegible describes each text that is too small or cut off. */
+/** illegible describes each text that is too small or cut off, and each table that scrolls sideways. */
 export function illegible(panel: Element) {
-  const faults = [];
+  const faults = all(panel, '[role=grid]')
+    .filter((grid) => grid.scrollWidth > grid.clientWidth)
+    .map((grid) => `the table needs ${grid.scrollWidth} pixels, but has ${grid.clientWidth}`);
   const texts = document.createTreeWalker(panel, NodeFilter.SHOW_TEXT);
   while (texts.nextNode()) {
     const { textContent, parentElement } = texts.currentNode;

@@ -138,7 +138,7 @@ func TestDashboardCutsNoNames(t *testing.T) {
 		http.ServeFile(w, r, "testdata/screen.json")
 	}))
 	shown := openDashboard(t, url, "shop", "billing", "plexsphere")()
-	isCut := regexp.MustCompile(`(Leader|Who leads|Jobs): `).MatchString(shown["illegible"])
+	isCut := regexp.MustCompile(`(Leader|Who leads|Jobs|Terms): `).MatchString(shown["illegible"])
 	if isCut || !strings.Contains(shown["Jobs"], "sse-signing-key-rotation: ok") {
 		t.Errorf("the dashboard shows %q", shown)
 	}
