@@ -1,8 +1,8 @@
-# Pages without Prometheus. It needs the plugin and ../datasources/leader.yaml. Fill in the three names below, which
-# are those of the demo, and copy this file to /etc/grafana/provisioning/alerting. "leader-exporter check" prints
-# yours as TARGET, DATNAME and LOCK. With a name that the exporter does not have, the rule fires and never resolves.
-# Give each list one name, because a longer list ignores a name that matches nothing. For a further lock, copy the rule
-# with another uid and title.
+# Pages without Prometheus. It needs the plugin and its data source. Fill in the three names below, which are those of
+# the demo, and copy this file to /etc/grafana/provisioning/alerting. "leader-exporter check" prints yours as TARGET,
+# DATNAME and LOCK. With a name that the exporter does not have, the rule fires and never resolves. Give each list one
+# name, because a longer list ignores a name that matches nothing. For a further lock, copy the rule with another uid
+# and title.
 apiVersion: 1
 groups:
   - name: leader
@@ -23,6 +23,8 @@ groups:
             cause. This rule sees only the lock, so it cannot see a second leader.
         data:
           - refId: A
+            # This is the uid in ../datasources/leader.yaml. If you already have a data source, do not copy that file.
+            # Enter your own uid here: it is the end of the URL of the data source's settings page.
             datasourceUid: leader
             relativeTimeRange: {from: 60, to: 0}
             model:
