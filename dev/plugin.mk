@@ -13,8 +13,11 @@ PLUGIN_VERSION = $(shell sed -n 's/^  "version": "\(.*\)",/\1/p' $(PLUGIN)/packa
 PLUGIN_BUILD_INFO = {"pluginID":"plexsphere-leader-datasource","version":"$(PLUGIN_VERSION)"}
 PLUGIN_LDFLAGS = -s -w -X github.com/grafana/grafana-plugin-sdk-go/build/buildinfo.buildInfoJSON=$(PLUGIN_BUILD_INFO)
 
+# npm 9, which Debian 13 has, cannot read the overrides in package.json.
+NPM = $(if $(filter 9.%,$(shell npm --version)),npx --yes npm@10.9.8,npm)
+
 $(PLUGIN)/node_modules/.package-lock.json: $(PLUGIN)/package.json $(PLUGIN)/package-lock.json $(PLUGIN)/.npmrc
-	cd $(PLUGIN) && npm ci --prefer-offline --loglevel=error
+	cd $(PLUGIN) && $(NPM) ci --prefer-offline --loglevel=error
 	@touch $@
 
 ##@ Grafana plugin
@@ -52,18 +55,16 @@ plugin-backend:
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -shuffle=on -count=1 $(PLUGIN_PACKAGES)
 	$(PLUGIN_ENV) CGO_ENABLED=1 $(GO) -C $(PLUGIN) test -race -vet=off -shuffle=on -count=1 $(PLUGIN_RACE)
 
-COMPOSE = docker compose --file deploy/grafana/demo/compose.yaml
-
 # Everything is built first. Otherwise, Grafana's rule would page for an exporter that is still being compiled.
 .PHONY: demo-grafana
 demo-grafana: ## Run the demo with Grafana, the dashboards and the plugin; needs Docker on Linux
-	@[ "$$(uname)" = Linux ] && docker compose version >/dev/null && docker info >/dev/null || \
-		{ echo "$@ needs Linux, a running Docker and its plugin Compose. make demo needs none of them." >&2; exit 1; }
-	@dev/tools/setup.sh go npm
+	@[ "$$(uname)" = Linux ] && docker compose version >/dev/null && docker info >/dev/null || { \
+		echo "$@ needs Linux, a running Docker and its Compose plugin. To use your own Grafana instead, run:"; \
+		echo "  GRAFANA_PASSWORD=... make demo DEMO_FLAGS=--grafana=http://localhost:3000"; \
+		exit 1; } >&2
+	@dev/tools/setup.sh go npm curl
 	@$(MAKE) -s demo-setup build plugin PLUGIN_MACHINES=linux/$$($(GO) env GOARCH)
-	@trap '$(COMPOSE) down --volumes' EXIT; trap 'exit 130' HUP INT TERM; $(COMPOSE) up --detach && \
-		echo "Grafana: http://127.0.0.1:23000/dashboards, with the user admin and the password admin" && \
-		bin/plexsphere-demo up $(DEMO_FLAGS) --port-base=20000
+	@dev/tools/with-grafana.sh http://127.0.0.1:23000 90 bin/plexsphere-demo up $(DEMO_FLAGS) --port-base=20000
 
 # dev/testgrafana/main.go lists the variables to set. The pictures are written to .cache/grafana.
 .PHONY: test-grafana

@@ -33,7 +33,7 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 20 # the oldest that the manual allows
       - run: sudo dev/tools/setup.sh postgresql psql prometheus alertmanager
       - name: make demo-grafana, make test-grafana and Ctrl-C
         run: |

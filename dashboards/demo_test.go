@@ -1,0 +1,65 @@
+package dashboards_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+)
+
+// withGrafana runs the script of "make demo-grafana". Tests have no Docker, so a stand-in prints its arguments.
+func withGrafana(t *testing.T, seconds string, health http.HandlerFunc) (output string, err error) {
+	t.Helper()
+	bin := t.TempDir()
+	echo, err := exec.LookPath("echo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(bin, "docker"), []byte("#!"+echo+"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+
+	routes := http.NewServeMux()
+	routes.Handle("GET /api/health", health)
+	grafana := httptest.NewServer(routes)
+	defer grafana.Close()
+
+	out, err := exec.Command("../dev/tools/with-grafana.sh", grafana.URL, seconds, "echo", "the demo runs").
+		CombinedOutput()
+	return string(out), err
+}
+
+func TestDemoWaitsForGrafanaAndLinksToEachDashboard(t *testing.T) {
+	var requests atomic.Int32
+	out, err := withGrafana(t, "90", func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) == 1 {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
+	if err != nil || requests.Load() < 2 || !regexp.MustCompile(`(?s) up .*the demo runs.* down `).MatchString(out) {
+		t.Errorf("%v after %d requests:\n%s", err, requests.Load(), out)
+	}
+
+	uid := regexp.MustCompile(`\buid"?: ["'](plexsphere-leader[\w-]+)`)
+	for _, path := range []string{"deployment.json", "fleet.json", "../grafana-plugin/scripts/dashboard.mjs"} {
+		source, err := os.ReadFile(path)
+		match := uid.FindSubmatch(source)
+		if match == nil || !strings.Contains(out, "/d/"+string(match[1])+"?") {
+			t.Errorf("no link to %s: %q, %v\n%s", path, match, err, out)
+		}
+	}
+}
+
+func TestDemoFailsWithTheLogOfAGrafanaThatDoesNotAnswer(t *testing.T) {
+	out, err := withGrafana(t, "0", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+	if err == nil || strings.Contains(out, "the demo runs") || strings.Contains(out, "/d/") ||
+		!regexp.MustCompile(`(?s) logs .*did not answer.* down `).MatchString(out) {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}
