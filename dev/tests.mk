@@ -5,8 +5,8 @@ SECONDS ?= 60
 HOURS ?= 1000
 SEED ?=
 
-TEST_NEEDS = go postgresql pgbouncer prometheus promtool alertmanager amtool curl
-STRICT_NEEDS = $(TEST_NEEDS) cc git psql chromium
+TEST_NEEDS = go postgresql psql pgbouncer prometheus promtool alertmanager amtool curl
+STRICT_NEEDS = $(TEST_NEEDS) cc git chromium
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
 PYTHON_NEEDS = psycopg prometheus_client gunicorn flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.

@@ -59,6 +59,9 @@ has_postgresql() {
 # only on root's PATH.
 has_server() { has "$1" || [ -x "/usr/sbin/$1" ]; }
 
+# has_psql runs the program, because PgBouncer's package brings a wrapper of that name without a client.
+has_psql() { psql --version >/dev/null 2>&1; }
+
 has_alertmanager() { has prometheus-alertmanager || has alertmanager; }
 
 # has_mkdocs also looks for the theme, which is a package of its own.
@@ -191,9 +194,9 @@ find_missing() {
 	for need in "$@"; do
 		case $need in
 		go | micromamba) "check_$need" && continue ;;
-		cc | postgresql | alertmanager | mkdocs) "has_$need" && continue ;;
+		cc | postgresql | psql | alertmanager | mkdocs) "has_$need" && continue ;;
 		pgbouncer | haproxy) has_server "$need" && continue ;;
-		psql | prometheus | promtool | amtool | chromium | curl | git | npm | patroni | etcd) has "$need" && continue ;;
+		prometheus | promtool | amtool | chromium | curl | git | npm | patroni | etcd) has "$need" && continue ;;
 		prometheus-sql-exporter | prometheus-postgres-exporter) has "$need" && continue ;;
 		lintian | rpm | mmdebstrap | systemd-nspawn) has "$need" && continue ;;
 		psycopg | prometheus_client | gunicorn | flake8 | mypy) has_module "$need" && continue ;;
