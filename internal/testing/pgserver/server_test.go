@@ -163,11 +163,14 @@ func TestMissingProgramsAreReported(t *testing.T) {
 		t.Errorf("NewTemplate with an empty folder: %v; want the variable named", err)
 	}
 	t.Setenv(pgserver.BinVariable, "")
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) == 0 {
-		t.Fatal("this test needs PostgreSQL from Debian's packages")
-	}
 	t.Setenv("PATH", "")
 	template, err := pgserver.NewTemplate(t.Context())
+	if packaged, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(packaged) == 0 {
+		if err == nil || !strings.Contains(err.Error(), "no PostgreSQL server found") {
+			t.Errorf("NewTemplate without any server: %v; want to be told so", err)
+		}
+		return
+	}
 	if err != nil {
 		t.Fatalf("NewTemplate without PATH: %v; want the packaged server", err)
 	}
