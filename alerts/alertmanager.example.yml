@@ -1,5 +1,5 @@
 # An example Alertmanager configuration for the alerts of background-leader.rules.yaml. Replace the receivers with your
-# own. If you generate the rules with other labels (--group-by), use these labels in group_by too. The rules mute
+# own. If you generate the rules with other labels (--group-by), use these labels in each group_by. The rules mute
 # each other, so they need no inhibit rule. If you have a general one, add deployment and datname to its list "equal".
 route:
   receiver: tickets
@@ -9,6 +9,21 @@ route:
   group_interval: 5m
   repeat_interval: 4h
   routes:
+    # If you already run Alertmanager, copy only this first route, and put it before your own. It takes only the alerts
+    # of this project, and inherits no grouping or delay that could hold back a page.
+    - matchers:
+        - alertname=~"Background(Leader.+|(Loop|Worker)(Failing|Overdue|Stalled|Exhausted))|LeaderExporter.+"
+      group_by: [deployment]
+      group_wait: 30s
+      group_interval: 5m
+      routes:
+        - receiver: pager
+          matchers: [severity="critical"]
+          repeat_interval: 4h
+        - receiver: tickets
+          matchers: [severity="warning"]
+          repeat_interval: 24h
+    # These routes take the alerts of your own rules.
     - receiver: pager
       matchers: [severity="critical"]
     - receiver: tickets

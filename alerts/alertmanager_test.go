@@ -41,6 +41,75 @@ func TestExampleRoutesAlertsBySeverity(t *testing.T) {
 	}
 }
 
+func TestExamplePagesForTheUsersOwnRules(t *testing.T) {
+	t.Parallel()
+	if out, err := rig.Tool(t, "amtool", "config", "routes", "test", "--config.file="+exampleConfig,
+		"--verify.receivers=pager", "alertname=LockHeldTooLong", "severity=critical"); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// The user's Alertmanager would hold back a page for an hour if the copied route inherited anything from it.
+func TestFirstRouteWorksInAnotherAlertmanager(t *testing.T) {
+	t.Parallel()
+	var received syncbuf.Buffer
+	webhooks := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var body struct {
+			Alerts []struct{ Labels map[string]string }
+		}
+		_ = json.NewDecoder(r.Body).Decode(&body)
+		for _, alert := range body.Alerts {
+			fmt.Fprintln(&received, r.URL.Path, alert.Labels["alertname"], alert.Labels["deployment"])
+		}
+	}))
+	t.Cleanup(webhooks.Close)
+
+	var example struct {
+		Route     struct{ Routes []any }
+		Receivers []any
+	}
+	text := strings.NewReplacer("group_wait: 30s", "group_wait: 0s", "http://127.0.0.1:9099", webhooks.URL).
+		Replace(alerts.AlertmanagerExample())
+	if err := yaml.Unmarshal([]byte(text), &example); err != nil {
+		t.Fatal(err)
+	}
+	type fields = map[string]any
+	merged, err := yaml.Marshal(fields{
+		"route": fields{
+			"receiver": "others", "group_by": []string{"alertname"}, "group_wait": "1h", "group_interval": "1h",
+			"routes": []any{example.Route.Routes[0], fields{"receiver": "others", "group_wait": "0s"}},
+		},
+		"receivers": append(example.Receivers,
+			fields{"name": "others", "webhook_configs": []fields{{"url": webhooks.URL + "/others"}}}),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	url := "--alertmanager.url=http://" + rig.Alertmanager(t, string(merged)).Address
+	expect := func(receiver, alert, severity, deployment string) {
+		t.Helper()
+		if out, err := rig.Tool(t, "amtool", url, "alert", "add", "alertname="+alert, "severity="+severity,
+			"deployment="+deployment); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		want := fmt.Sprintln("/"+receiver, alert, deployment)
+		pgtest.Eventually(t, time.Minute, want, func() (bool, string) {
+			return strings.Contains(received.String(), want), received.String()
+		})
+	}
+
+	expect("pager", "BackgroundLeaderMissing", "critical", "staging")
+	expect("pager", "BackgroundLeaderMissing", "critical", "prod")
+	expect("others", "DiskFull", "critical", "prod")
+	expect("others", "BackgroundWorkerQueueFull", "critical", "prod")
+
+	receivers := map[string]string{"critical": "pager", "warning": "tickets"}
+	for i, rule := range shippedRules(t) {
+		expect(receivers[rule.Labels["severity"]], rule.Alert, rule.Labels["severity"], fmt.Sprint("shop-", i))
+	}
+}
+
 func TestExampleGroupsByDeployment(t *testing.T) {
 	var config struct {
 		Route struct {
@@ -69,8 +138,10 @@ func TestExampleShowsHowAReceiverGetsTheText(t *testing.T) {
 		fmt.Fprintf(&received, "%s %q\n", r.URL.Path, fmt.Sprint(body))
 	}))
 	t.Cleanup(services.Close)
-	config := strings.NewReplacer("\n    # ", "\n    ", "group_wait: 30s", "group_wait: 0s", "http://127.0.0.1:9099",
-		services.URL, "https://hooks.slack.com", services.URL).Replace(alerts.AlertmanagerExample())
+	routes, receivers, _ := strings.Cut(alerts.AlertmanagerExample(), "\nreceivers:")
+	config := strings.ReplaceAll(routes, "group_wait: 30s", "group_wait: 0s") + "\nreceivers:" + strings.NewReplacer(
+		"\n    # ", "\n    ", "http://127.0.0.1:9099", services.URL, "https://hooks.slack.com", services.URL,
+	).Replace(receivers)
 	config += fmt.Sprintf("global: {pagerduty_url: '%[1]s/pagerduty', telegram_api_url: '%[1]s'}\n", services.URL)
 	url := "--alertmanager.url=http://" + rig.Alertmanager(t, config).Address
 	for _, severity := range []string{"critical", "warning"} {

@@ -68,10 +68,13 @@ func (m *Monitor) startAlertmanager(cfg Config) error {
 			Webhooks []map[string]any `yaml:"webhook_configs"`
 		} `yaml:"receivers"`
 	}
-	if err := yaml.Unmarshal([]byte(alerts.AlertmanagerExample()), &example); err != nil {
+	shortened := strings.NewReplacer(
+		"group_wait: 30s", "group_wait: "+groupWait.String(),
+		"group_interval: 5m", "group_interval: "+groupInterval.String(),
+	).Replace(alerts.AlertmanagerExample())
+	if err := yaml.Unmarshal([]byte(shortened), &example); err != nil {
 		return err
 	}
-	example.Route["group_wait"], example.Route["group_interval"] = groupWait.String(), groupInterval.String()
 	for _, r := range example.Receivers {
 		for _, webhook := range r.Webhooks {
 			webhook["url"] = m.Receiver.url()
