@@ -92,3 +92,15 @@ func (d *duration) String() string { return "" }
 
 // Type implements [pflag.Value].
 func (d *duration) Type() string { return "duration" }
+
+// durationOrZero is like duration, but also accepts 0s.
+type durationOrZero struct{ *duration }
+
+// Set implements [pflag.Value].
+func (d durationOrZero) Set(text string) error {
+	if value, err := time.ParseDuration(text); err == nil && value == 0 {
+		*d.duration = 0
+		return nil
+	}
+	return d.duration.Set(text)
+}

@@ -24,8 +24,9 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 	flags.Var((*duration)(&r.EvaluationInterval), "evaluation-interval",
 		"How often Prometheus evaluates the alerts that page. Grafana needs a multiple of 10s. "+
 			"Default: 15s, or 20s with --format=grafana.")
-	flags.Var((*duration)(&r.GroupWait), "group-wait",
-		"The group_wait of Alertmanager. Warnings about gaps and overlaps last ten times as long. Default: 30s.")
+	flags.Var(durationOrZero{(*duration)(&r.GroupWait)}, "group-wait",
+		"The group_wait of Alertmanager. Warnings about gaps and overlaps last ten times as long. 0s gives the same rules "+
+			"as the default, because a warning must also outlast group_interval. Default: 30s.")
 	flags.Var((*duration)(&r.EpisodeThreshold), "episode-threshold",
 		"Warn only of gaps and overlaps that last longer than this. It must be at least one check interval. "+
 			"Default: 1.1 check intervals.")

@@ -136,7 +136,7 @@ prometheusRule:
   scrapeInterval: 30s # of your replicas; if that of serviceMonitor is longer, it counts
   scrapeTimeout: 10s # likewise
   interval: 30s # of the evaluation of the alerts that page
-  groupWait: 30s # of Alertmanager
+  groupWait: 30s # of Alertmanager; 0s gives the same rules
 
   # For each alert, such as {team: payments}. Unless you set namespace here, an alert gets that of its replicas, or
   # else that of its exporter. A severity here replaces that of every alert, also of those that page.

@@ -19,7 +19,7 @@
 {{- range $name, $most := dict "checkInterval" "1h" "scrapeInterval" "2m" "scrapeTimeout" "2m" "interval" "1h" "groupWait" "1h" }}
 {{- with get $.Values.prometheusRule $name }}
 {{- $value := include "leader-exporter.milliseconds" . | int64 }}
-{{- if or (lt $value 1) (gt $value (include "leader-exporter.milliseconds" $most | int64)) }}
+{{- if or (and (lt $value 1) (ne $name "groupWait")) (gt $value (include "leader-exporter.milliseconds" $most | int64)) }}
 {{- fail (printf "prometheusRule.%s: %s is not a duration between 1ms and %s" $name . $most) }}
 {{- end }}
 {{- $_ := set $set $name $value }}
