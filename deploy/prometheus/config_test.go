@@ -16,7 +16,7 @@ func TestExampleConfig(t *testing.T) {
 		ScrapeInterval: 15 * time.Second, EvaluationInterval: 15 * time.Second,
 		Alertmanagers: []string{"127.0.0.1:9093"},
 		Deployments: []prometheus.Deployment{{
-			Name: "prod", Replicas: []string{"api-1:9090", "api-2:9090", "api-3:9090"},
+			Name: "prod", Replicas: []string{"api-1:8081", "api-2:8081", "api-3:8081"},
 			Exporters: []string{"leader-exporter:18861"},
 		}},
 	})

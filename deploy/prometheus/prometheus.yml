@@ -16,7 +16,7 @@ scrape_configs:
   - job_name: plexsphere
     scrape_interval: 15s
     static_configs:
-      - {targets: ["api-1:9090", "api-2:9090", "api-3:9090"], labels: {deployment: prod}}
+      - {targets: ["api-1:8081", "api-2:8081", "api-3:8081"], labels: {deployment: prod}}
   - job_name: leader-exporter
     scrape_interval: 15s
     static_configs:

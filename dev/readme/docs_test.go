@@ -104,7 +104,7 @@ func TestScrapeConfigIsThatOfTheQuickStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if shown := manual.Block(t, "yaml", "api-3:9090"); !strings.HasSuffix(string(quickStart), shown) {
+	if shown := manual.Block(t, "yaml", "api-3:8081"); !strings.HasSuffix(string(quickStart), shown) {
 		t.Errorf("not the end of the quick start:\n%s", shown)
 	}
 }

@@ -1,4 +1,4 @@
-# Metrics and alerts for a Prometheus that selects the label release=monitoring.
+# Metrics and alerts for a Prometheus that selects the label release=kube-prometheus-stack.
 config:
   targets:
     - name: default
@@ -6,12 +6,12 @@ config:
       labels: {deployment: "$(POD_NAMESPACE)/api"}
 serviceMonitor:
   enabled: true
-  labels: {release: monitoring}
+  labels: {release: kube-prometheus-stack}
   interval: 15s
 prometheusRule:
   enabled: true # in one release only: the rules cover all namespaces, except in OpenShift
   additionalRuleLabels: {team: platform}
-  labels: {release: monitoring}
+  labels: {release: kube-prometheus-stack}
   # To link each alert to its dashboard:
   # additionalRuleAnnotations:
   #   dashboard_url: https://grafana.example/d/plexsphere-leader-deployment?var-deployment={{ urlquery $labels.deployment }}
