@@ -17,6 +17,7 @@ import (
 //	$labelNames  the names of these labels
 //	$unlabelled  a sentence that says so if one of these labels is missing
 //	$holder      a sentence that names the session that has the lock, if the exporter knows it
+//	$holders     the same, but for up to five sessions, each with the place where it holds the lock
 //	$waiting     a sentence that names the replica that waits for a transaction of an earlier leader, if one does
 //	$failure     a sentence that says why the exporter cannot ask the database, if it cannot
 //	$verdicts    a sentence for each schema in which the exporter knows the job, with its verdict
@@ -105,6 +106,7 @@ func (a alert) expand(p Params, fill func(string) string, text string) string {
 		"$unlabelled", "{{ if not (and $labels."+strings.Join(p.GroupBy, " $labels.")+") }} Their series lack the label "+
 			strings.Join(p.GroupBy, " or ")+", so they may belong to different installations: add it to the scrape.{{ end }}",
 		`lock="background-leader"`, fmt.Sprintf("lock=%q", p.Lock),
+		"$holders", holdersSentence(p, fill),
 		"$holder", holderSentence(a, p, fill),
 		"$waiting", waitingSentence(p, fill),
 		"$failure", failureSentence(a, p, fill),

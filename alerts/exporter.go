@@ -76,8 +76,8 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 		{
 			name:     "LeaderExporterOnStandby",
 			severity: warning,
-			comment:  "The server is a hot standby, whose locks are not those of the primary.",
-			expr: "max by (deployment, target) (last_over_time(leader_lock_database_in_recovery[$recent])) == 1" +
+			comment:  "Each exporter of the target sees a hot standby, whose locks are not those of the primary.",
+			expr: "min by (deployment, target) (last_over_time(leader_lock_database_in_recovery[$recent])) == 1" +
 				unlessMissing,
 			wait:    afterPage,
 			summary: "The exporter watches a hot standby of $deployment.",

@@ -14,7 +14,7 @@ func verdictSentences(p Params, fill func(string) string) string {
 	const query = "label_replace(group by (datname, schemaname, election, verdict) (%s unless %s), " +
 		`"fine", "1", "verdict", "ok|running|paused")`
 	return set("$job", printf(series(p, "leader_job_state", nil, labels), labels)) +
-		setOld(p, fill, "target, datname, schemaname, election", "printf `timestamp(%s)` $job") +
+		setOld(p, fill, "target, datname, schemaname, election", "", "printf `timestamp(%s)` $job") +
 		"\n{{- range $i, $_ := printf `" + query + "` $job $old | query" +
 		" | sortByLabel `election` | sortByLabel `schemaname` | sortByLabel `datname` | sortByLabel `fine` }}" +
 		"\n  {{- if lt $i 5 }} In database {{ label `datname` . }}, schema {{ label `schemaname` . }}," +

@@ -77,7 +77,7 @@ func TestTicketSaysWhereTheJobIs(t *testing.T) {
 		},
 		{
 			"hanging", "Stalled", stored("public", "running", "") + replica("running", 1) + replica("ticks_total", 0),
-			"no pass has ended." + calls("public", "running"),
+			"the work may run twice." + calls("public", "running"),
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

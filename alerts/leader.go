@@ -32,7 +32,7 @@ func multiple() alert {
 		wait:    "3 CI",
 		summary: "Several replicas lead the background work of $election.",
 		description: "For at least $window, {{ $value }} replicas of $election have claimed to lead at the same time. " +
-			"Background work may run twice.$unlabelled$holder",
+			"Background work may run twice.$unlabelled$holders",
 	}
 }
 

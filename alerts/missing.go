@@ -16,8 +16,8 @@ const unled = `
 	(
 	  # REPLICAS: There should be a leader, because replicas are scraped. The value is their number.
 	  count by (deployment, election) (count by (deployment, election, instance) (plexsphere_background_leader))
-	  # VANISHED: All replicas have vanished within six hours.
-	  or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment) plexsphere_background_leader
+	  # VANISHED: All replicas of a scrape job have vanished within six hours.
+	  or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment, job) plexsphere_background_leader
 	  # NO_HOLDER: The exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
 	  or 0 * last_over_time(` + terms + `[$recent]) unless on (deployment, election) (
 	    (

@@ -25,12 +25,9 @@ func holderSentence(a alert, p Params, fill func(string) string) string {
 		labels = append(labels, "target", "datname")
 	} else {
 		labels = append(labels, anyDatabase)
-		text = "{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }}" +
-			" Database {{ label `datname` . }}:{{ end }}" + text
+		text = databaseText + text
 	}
-	variables := set("$lock", printf(series(p, "", []string{fmt.Sprintf("lock=%q", p.Lock)}, labels), labels)) +
-		setOld(p, fill, "target, datname",
-			"printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock")
+	variables := setLock(p, labels) + setOld(p, fill, "target, datname", "", lockTimes)
 	query := "printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old"
 	if a.mayNameDatabase() {
 		variables += set("$sessions", query) +
@@ -39,6 +36,40 @@ func holderSentence(a alert, p Params, fill func(string) string) string {
 	}
 	return withResult(p, variables, query, text)
 }
+
+// holdersSentence names each session that has the lock, as after a split brain. A session that two exporters see
+// counts once. Exporters on different servers can share a target's name, so one replaces another only after that has
+// missed a scrape.
+func holdersSentence(p Params, fill func(string) string) string {
+	if p.Format == FormatGrafana {
+		return ""
+	}
+
+	const (
+		query = "topk by (target, datname, application_name, usename, client_addr) " +
+			"(1, leader_lock_holder_info%[1]s unless %[2]s) or on () topk(1, leader_lock_held%[1]s == 0 unless %[2]s)"
+		order = " | sortByLabel `instance` | sortByLabel `datname` | sortByLabel `target`"
+		place = " Database {{ label `datname` . }}{{ with label `target` . }}, target {{ . }}{{ end }}, " +
+			"exporter {{ label `instance` . }}:"
+	)
+
+	return setLock(p, p.electionLabels()) +
+		setOld(p, fill, "target, datname", fill(" - $seconds(S + T)"), lockTimes) +
+		set("$sessions", "printf `"+query+"` $lock $old | query"+order) +
+		"\n{{- range $i, $_ := $sessions }}{{ if lt $i 5 }}" +
+		"\n  {{- if gt (len $sessions) 1 }}" + place + "{{ else }}" + databaseText + "{{ end }}" +
+		holderText + "{{ end }}{{ end }}"
+}
+
+// setLock sets $lock to the matchers for the lock of the alert.
+func setLock(p Params, labels []string) string {
+	return set("$lock", printf(series(p, "", []string{fmt.Sprintf("lock=%q", p.Lock)}, labels), labels))
+}
+
+const lockTimes = "printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock"
+
+const databaseText = "{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }}" +
+	" Database {{ label `datname` . }}:{{ end }}"
 
 const holderText = "\n  {{- if value . }} The lock is held by " +
 	"{{ or (label `application_name` .) `a session without a name` }}" +
@@ -61,7 +92,7 @@ func failureSentence(a alert, p Params, fill func(string) string) string {
 		labels = append(labels, "target")
 	}
 	variables := set("$server", printf(series(p, "", nil, labels), labels)) +
-		setOld(p, fill, "target", "printf `timestamp(leader_lock_up%s)` $server")
+		setOld(p, fill, "target", "", "printf `timestamp(leader_lock_up%s)` $server")
 	query, values := "increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0 "+
 		"and on (target) (leader_lock_up%[1]s == 0 unless %[2]s)", " $server $old"
 	if a.mayNameDatabase() { // not a server that has only other databases
@@ -77,16 +108,17 @@ func failureSentence(a alert, p Params, fill func(string) string) string {
 // setOld sets $old to a query for those series of an exporter that are out of date. Without staleness markers, they
 // stay visible for five minutes. The command times returns a query for their timestamps. A series is out of date if:
 //
-//   - an exporter has since said something about the same subject, which is a list of labels,
+//   - an exporter has since said something about the same subject, which is a list of labels. The text slack, such
+//     as " - 70", can allow that statement to be some seconds newer,
 //   - the latest scrape of its exporter lacks it, as when the server is down, or
 //   - the rules have forgotten its exporter.
-func setOld(p Params, fill func(string) string, subject, times string) string {
+func setOld(p Params, fill func(string) string, subject, slack, times string) string {
 	before := func(labels, others string) string {
 		return "%[1]s < on (" + labels + ") group_left () max by (" + labels + ") (" + others + ")"
 	}
 	return set("$times", times) +
 		set("$scrapes", printf("timestamp("+series(p, "leader_lock_up", nil, p.GroupBy)+")", p.GroupBy)) +
-		set("$old", "printf `("+before(subject, "%[1]s")+" or "+before("instance, target", "%[2]s")+
+		set("$old", "printf `("+before(subject, "%[1]s")+slack+" or "+before("instance, target", "%[2]s")+
 			" or %[1]s < time() - "+fill(recent.seconds())+")` $times $scrapes")
 }
 

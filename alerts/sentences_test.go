@@ -71,6 +71,27 @@ func TestTextsIgnoreWhatIsOverWithoutStalenessMarkers(t *testing.T) {
 			"a second exporter that cannot log in", twoLeaders, two + sees("x", "api-1", "1x19") + up("y", "0x20"),
 			"twice. The lock is held by api-1.",
 		},
+		{
+			"two exporters that see one holder", twoLeaders, two + sees("x", "api-1", always) + sees("y", "api-1", always),
+			"twice. The lock is held by api-1.",
+		},
+		{
+			"a split brain with an exporter on each server", twoLeaders,
+			two + sees("x", "api-1", "1x19") + sees("y", "api-2", always),
+			"twice. Database app, target main, exporter x: The lock is held by api-1. " +
+				"Database app, target main, exporter y: The lock is held by api-2.",
+		},
+		{
+			"a split brain with a target for each server, after a change of leader", twoLeaders,
+			two + sees("x", "api-1", always) + strings.ReplaceAll(
+				up("x", always)+held("x", always)+holder("x", "api-3", "1x19")+holder("x", "api-2", "_x20 1"), "main", "new"),
+			"twice. Database app, target main, exporter x: The lock is held by api-1. " +
+				"Database app, target new, exporter x: The lock is held by api-2.",
+		},
+		{
+			"two leaders and a free lock", twoLeaders, two + up("x", always) + held("x", "0x20"),
+			"twice. The lock is free.",
+		},
 		{"late samples", twoLeaders, two + sees("x", "api-1", formerly), "twice. The lock is held by api-1."},
 		{"an exporter that is gone", twoLeaders, two + sees("x", "api-1", "1x17"), "twice."},
 		{

@@ -9,10 +9,17 @@ func workAlerts() []alert {
 		{
 			name:     "BackgroundLoopStalled",
 			severity: warning,
-			comment:  "A pass runs, and none ends. A self-paced loop always runs, but has no count of passes.",
+			comment:  "A pass runs, and none ends.",
 			expr: `
 				max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[$recent])) == 1
-				and max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[$window])) == 0
+				and (
+				  max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[$window]))
+				  # A self-paced loop counts no passes. It shows when its oldest batch began, or when its term ended.
+				  or max by (deployment, instance, loop) (
+				    last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[$recent])
+				    - last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[$recent] offset $window)
+				  )
+				) == 0
 				# The wait begins after the Timeout. Older replicas only say when the pass was due.
 				unless on (deployment, instance, loop) time() - (
 				  last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[$recent])
@@ -25,7 +32,8 @@ func workAlerts() []alert {
 			wait:    stall,
 			summary: "A pass of the background loop {{ $labels.loop }} of $deployment hangs.",
 			description: "For at least $wait, {{ $value }} pass of the loop {{ $labels.loop }} has been running on " +
-				"{{ $labels.instance }}, $deployment, and no pass has ended.$verdicts",
+				"{{ $labels.instance }}, $deployment, and no pass has ended. If that replica no longer leads, the work may " +
+				"run twice.$verdicts",
 		},
 		// The alert names no replica, because the leader may change.
 		{

@@ -15,6 +15,10 @@ func held(values string) series { return lockSeries("leader_lock_held", values) 
 func TestPanelsInUnusualStates(t *testing.T) {
 	t.Parallel()
 	const vanished, standbysOnly = "deployment.json: Problems: G", "deployment.json: Problems: J"
+	const hangs, outbox = "deployment.json: Problems: N", `{deployment="demo",instance="a",loop="outbox"}`
+	batch := func(starts string) []series {
+		return []series{{"plexsphere_background_loop_pass_start_timestamp_seconds" + outbox, starts}}
+	}
 	recovering := func(target, value string) series {
 		return series{`leader_lock_database_in_recovery{deployment="demo",target="` + target + `"}`, value + "x60"}
 	}
@@ -58,6 +62,14 @@ func TestPanelsInUnusualStates(t *testing.T) {
 	}, scenario{
 		name: "a renamed election", input: []series{claim("a", "1x60"), claimIn("old", "a", "1x44 stale")},
 		want: map[string][]sample{vanished: nil},
+	}, scenario{
+		name: "a batch hangs", input: batch("0x60"),
+		want: map[string][]sample{hangs: named(`deployment="demo",loop="outbox"`)},
+	}, scenario{
+		name: "parallel batches of five minutes", input: batch("-300+60x60"), want: map[string][]sample{hangs: nil},
+	}, scenario{
+		name: "a batch within its deadline", want: map[string][]sample{hangs: nil},
+		input: append(batch("0x60"), series{"plexsphere_background_loop_timeout_seconds" + outbox, "7200x60"}),
 	}, scenario{
 		name: "only a hot standby", input: []series{recovering("t", "1")}, want: map[string][]sample{standbysOnly: ofDemo(1)},
 	}, scenario{

@@ -85,7 +85,7 @@ func exported(tb testing.TB) map[string][]string {
 	}
 	maps.Copy(r.labels, jobMetrics(tb))
 	for name := range r.labels {
-		r.labels[name] = append(r.labels[name], "deployment", "instance", "pod")
+		r.labels[name] = append(r.labels[name], "deployment", "job", "instance", "pod")
 	}
 	r.labels["ALERTS"] = []string{"alertname", "alertstate", "severity", "deployment", "loop", "worker", "datname"}
 	for _, rule := range shippedRules(tb) {

@@ -277,6 +277,8 @@ tests:
       - {series: 'leader_lock_terms_total{deployment="one-vanishes", election="mail", lock="background-leader"}', values: '1x5'}
       - {series: 'plexsphere_background_leader{deployment="both-vanish", instance="a"}', values: '1 stale'}
       - {series: 'plexsphere_background_leader{deployment="both-vanish", election="mail", instance="a"}', values: '1 stale'}
+      - {series: 'plexsphere_background_leader{deployment="two-jobs", job="shop", instance="a"}', values: '1x5'}
+      - {series: 'plexsphere_background_leader{deployment="two-jobs", job="mail", election="mail", instance="b"}', values: '1 stale'}
       - {series: 'plexsphere_background_leader{deployment="renamed", instance="a"}', values: '1 stale'}
       - {series: 'plexsphere_background_leader{deployment="renamed", election="mail", instance="b"}', values: '_ 1x4'}
       - {series: 'leader_lock_terms_total{deployment="renamed", election="mail", lock="background-leader"}', values: '_ 1x4'}
@@ -285,6 +287,7 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{deployment="one-vanishes", election="mail"}', value: 1}
+          - {labels: '{deployment="two-jobs", election="mail"}', value: 1}
           - {labels: '{deployment="both-vanish"}', value: 1}
           - {labels: '{deployment="both-vanish", election="mail"}', value: 1}
   - name: a claim counts for a scrape interval and a timeout

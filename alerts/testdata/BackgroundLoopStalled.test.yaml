@@ -25,7 +25,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, instance: a, loop: sweep}
             exp_annotations:
               summary: A pass of the background loop sweep of deployment prod hangs.
-              description: For at least 15m, 1 pass of the loop sweep has been running on a, deployment prod, and no pass has ended.
+              description: For at least 15m, 1 pass of the loop sweep has been running on a, deployment prod, and no pass has ended. If that replica no longer leads, the work may run twice.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLoopStalled.md
   - name: loops without a Timeout
     interval: 1m
@@ -92,3 +92,20 @@ tests:
         exp_samples:
           - {labels: '{deployment="prod", loop="only-pending"}', value: 1}
           - {labels: '{deployment="stage", loop="overdue"}', value: 1}
+  - name: a self-paced loop shows the start of its oldest batch
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="hangs"}', values: '1x24'}
+      - {series: 'plexsphere_background_loop_pass_start_timestamp_seconds{deployment="prod", instance="a", loop="hangs"}', values: '5x7 stale 5x15'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="hangs-for-20m"}', values: '1x24'}
+      - {series: 'plexsphere_background_loop_pass_start_timestamp_seconds{deployment="prod", instance="a", loop="hangs-for-20m"}', values: '5x19 stale'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="parallel"}', values: '1x24'}
+      - {series: 'plexsphere_background_loop_pass_start_timestamp_seconds{deployment="prod", instance="a", loop="parallel"}', values: '-300+60x24'}
+      - {series: 'plexsphere_background_loop_running{deployment="prod", instance="a", loop="rare"}', values: '1x24'}
+      - {series: 'plexsphere_background_loop_pass_start_timestamp_seconds{deployment="prod", instance="a", loop="rare"}', values: '0 stale _ 180 stale _ 360 stale _ 540 stale _ 720 stale _ 900 stale _ 1080 stale _ 1260 stale _ 1440 stale _'}
+    promql_expr_test:
+      - expr: sum by (loop) (count_over_time(ALERTS{alertname="BackgroundLoopStalled", alertstate="firing"}[1h]))
+        eval_time: 24m
+        exp_samples:
+          - {labels: '{loop="hangs"}', value: 6}
+          - {labels: '{loop="hangs-for-20m"}', value: 3}

@@ -9,6 +9,7 @@ tests:
       - {series: 'leader_lock_database_in_recovery{deployment="prod", target="main", instance="exp2"}', values: '1x5'}
       - {series: 'leader_lock_database_in_recovery{deployment="prod", target="other", instance="exp"}', values: '0x5'}
       - {series: 'leader_lock_database_in_recovery{deployment="stage", target="main", instance="exp"}', values: '0x5'}
+      - {series: 'leader_lock_database_in_recovery{deployment="stage", target="main", instance="on-standby"}', values: '1x5'}
       - {series: 'leader_lock_up{deployment="stage", target="down", instance="exp"}', values: '0x5'}
     alert_rule_test:
       - {eval_time: 4m, alertname: LeaderExporterOnStandby, exp_alerts: []}

@@ -21,8 +21,8 @@ groups:
             (
               # REPLICAS: There should be a leader, because replicas are scraped. The value is their number.
               count by (deployment, election) (count by (deployment, election, instance) (plexsphere_background_leader))
-              # VANISHED: All replicas have vanished within six hours.
-              or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment) plexsphere_background_leader
+              # VANISHED: All replicas of a scrape job have vanished within six hours.
+              or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment, job) plexsphere_background_leader
               # NO_HOLDER: The exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) unless on (deployment, election) (
                 (
@@ -149,12 +149,13 @@ groups:
           summary: Several replicas lead the background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
             For at least 2m, {{ $value }} replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
-            {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s}` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
+            {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q}` (or $labels.deployment "") (or $labels.election "") }}
             {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
             {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
-            {{- $old := printf `(%[1]s < on (target, datname) group_left () max by (target, datname) (%[1]s) or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - 130)` $times $scrapes }}
-            {{- with printf `(leader_lock_holder_info%[1]s or leader_lock_held%[1]s == 0) unless %[2]s` $lock $old | query }}
-              {{- with first . }}{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }} Database {{ label `datname` . }}:{{ end }}
+            {{- $old := printf `(%[1]s < on (target, datname) group_left () max by (target, datname) (%[1]s) - 70 or %[1]s < on (instance, target) group_left () max by (instance, target) (%[2]s) or %[1]s < time() - 130)` $times $scrapes }}
+            {{- $sessions := printf `topk by (target, datname, application_name, usename, client_addr) (1, leader_lock_holder_info%[1]s unless %[2]s) or on () topk(1, leader_lock_held%[1]s == 0 unless %[2]s)` $lock $old | query | sortByLabel `instance` | sortByLabel `datname` | sortByLabel `target` }}
+            {{- range $i, $_ := $sessions }}{{ if lt $i 5 }}
+              {{- if gt (len $sessions) 1 }} Database {{ label `datname` . }}{{ with label `target` . }}, target {{ . }}{{ end }}, exporter {{ label `instance` . }}:{{ else }}{{ if printf `count(group by (datname) (leader_lock_held%s)) > 1` $lock | query }} Database {{ label `datname` . }}:{{ end }}{{ end }}
               {{- if value . }} The lock is held by {{ or (label `application_name` .) `a session without a name` }}{{ with label `usename` . }}, user {{ . }}{{ end }}{{ with label `client_addr` . }}, from {{ . }}{{ end }}.{{ else }} The lock is free.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMultiple.md
       # A replica claims to lead, but the exporter sees a free lock. The wait outlasts the last sample of a dead leader.
@@ -359,10 +360,10 @@ groups:
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0 and on (target) (leader_lock_up%[1]s == 0 unless %[2]s))` $server $old | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/LeaderExporterTargetDown.md
-      # The server is a hot standby, whose locks are not those of the primary.
+      # Each exporter of the target sees a hot standby, whose locks are not those of the primary.
       - alert: LeaderExporterOnStandby
         expr: |
-          max by (deployment, target) (last_over_time(leader_lock_database_in_recovery[2m10s])) == 1
+          min by (deployment, target) (last_over_time(leader_lock_database_in_recovery[2m10s])) == 1
           unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
         for: 5m
         labels: {severity: warning}
@@ -396,11 +397,18 @@ groups:
           summary: Prometheus scrapes the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ or $labels.deployment `(no label)` }}{{ end }} too rarely for the alert rules.
           description: For at least 11m, the job {{ $labels.job }}{{ if and $labels.deployment }} of deployment {{ or $labels.deployment `(no label)` }}{{ end }} has had at most {{ $value }} samples in 6m, so alerts can be late, wrong or missing. Set its scrape_interval to 1m or less, or load the rules of leader-exporter rules --scrape-interval with your interval, which can be up to 2m. If the interval is right, many scrapes fail.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderSlowScrapes.md
-      # A pass runs, and none ends. A self-paced loop always runs, but has no count of passes.
+      # A pass runs, and none ends.
       - alert: BackgroundLoopStalled
         expr: |
           max by (deployment, instance, loop) (last_over_time(plexsphere_background_loop_running[2m10s])) == 1
-          and max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[3m10s])) == 0
+          and (
+            max by (deployment, instance, loop) (increase(plexsphere_background_loop_ticks_total[3m10s]))
+            # A self-paced loop counts no passes. It shows when its oldest batch began, or when its term ended.
+            or max by (deployment, instance, loop) (
+              last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[2m10s])
+              - last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[2m10s] offset 3m10s)
+            )
+          ) == 0
           # The wait begins after the Timeout. Older replicas only say when the pass was due.
           unless on (deployment, instance, loop) time() - (
             last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[2m10s])
@@ -414,7 +422,7 @@ groups:
         annotations:
           summary: A pass of the background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} hangs.
           description: |-
-            For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ or $labels.deployment `(no label)` }}, and no pass has ended.
+            For at least 15m, {{ $value }} pass of the loop {{ $labels.loop }} has been running on {{ $labels.instance }}, deployment {{ or $labels.deployment `(no label)` }}, and no pass has ended. If that replica no longer leads, the work may run twice.
             {{- $job := printf `leader_job_state{deployment=%[1]q,loop=%[2]q}` (or $labels.deployment "") (or $labels.loop "") }}
             {{- $times := printf `timestamp(%s)` $job }}
             {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}

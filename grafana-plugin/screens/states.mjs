@@ -22,11 +22,12 @@ export const healthy = {
 };
 
 const counts = 'standbys, gaps, overlaps';
-const [missing, work, lock, rules] = [
+const [missing, work, lock, rules, gauge] = [
   'BackgroundLeaderMissing',
   'loops and workers',
   'the lock (no exporter)',
   'alerts (no rules)',
+  'a second leader (no gauge)',
 ];
 const stopped = { a: until(100), b: never, c: never };
 
@@ -51,7 +52,7 @@ const severalLead = {
 };
 const exporterAlone = {
   replicas: 'not scraped (grey)',
-  notWatched: [work],
+  notWatched: [work, gauge],
   [counts]: `${unknown}, 0 (plain), ${unknown}`,
 };
 const nothing = { ...exporterAlone, database: unknown, leader: [], notWatched: ['everything (no metrics)'] };
@@ -79,6 +80,10 @@ const withJobs = (jobs) => ({
     .map(([name, state]) => `${name}, ${state} (${{ ok: 'green', running: 'blue', paused: 'orange' }[state] ?? 'red'})`)
     .join('; '),
 });
+const batch = (instance, gauges) =>
+  Object.entries({ running: 1, ...gauges }).map(([name, value]) =>
+    series(`plexsphere_background_loop_${name}`, { deployment: 'prod', instance, loop: 'outbox' }, value)
+  );
 const all = (names, state) => Object.fromEntries(names.map((name) => [name, state]));
 const numbered = (prefix, length) => Array.from({ length }, (_, i) => prefix + String(i).padStart(2, '0'));
 const six = ['archive', 'backup', 'cleanup', 'digest', 'export', 'invoices'];
@@ -183,7 +188,7 @@ export const states = {
   'sql_exporter alone': {
     given: ofSQLExporter(),
     ...exporterAlone,
-    notWatched: [work, rules],
+    notWatched: [work, rules, gauge],
     [counts]: `${unknown}, ${unknown}, ${unknown}`,
   },
   'sql_exporter alone, no leader': {
@@ -192,7 +197,7 @@ export const states = {
     ...exporterAlone,
     problems: ['Nobody holds the lock'],
     alerts: [],
-    notWatched: [work, rules],
+    notWatched: [work, rules, gauge],
     [counts]: `${unknown}, ${unknown}, ${unknown}`,
   },
   'only the gauge': { given: withOnlyTheGauge(), ...gaugeAlone(2) },
@@ -234,6 +239,14 @@ export const states = {
     problems: ['No replica leads (mail)', 'Nobody holds the lock (mail)'],
     [counts]: healthy[counts],
   },
+  'two services, one has vanished': {
+    given: [
+      ...deployment({ labels: { job: 'shop' } }),
+      ...only(/^plexsphere_/, deployment({ labels: { job: 'mail', election: 'mail' }, scraped: until(100) })),
+    ],
+    ...faulty('All replicas have vanished (mail)'),
+    alerts: [missing],
+  },
   'four elections, one without a leader': {
     given: [...['backup', 'index', 'mail'].flatMap((name) => election(name)), ...election('usage', { terms: stopped })],
     ...leaderless,
@@ -245,6 +258,10 @@ export const states = {
   },
 
   'work overdue, before its alert': { given: deployment({ due: -310 }), ...faulty('invoices is overdue') },
+  'work that outlives its term, before its alert': {
+    given: [...deployment(), ...batch('b', { pass_start_timestamp_seconds: -310 })],
+    ...faulty('outbox hangs'),
+  },
   'a failing loop, before its alert': {
     given: deployment({ failures: { invoices: 3 } }),
     ...faulty('invoices is failing'),
