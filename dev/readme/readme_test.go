@@ -95,6 +95,31 @@ func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	shellIn(t, folder, env, "promtool check config prometheus.yml")
 }
 
+// A deployment stops the README's program in the middle of its work.
+func TestProgramOfTheREADMEStopsCleanlyAtSIGTERM(t *testing.T) {
+	t.Parallel()
+	const work = `log.Print("only the leader does this")`
+	program := replace(t, manual.Block(t, "go", work), ":8081", "localhost:0")
+	program = replace(t, program, work, `log.Print("began"); <-ctx.Done(); log.Print("ended")`)
+	path := filepath.Join(t.TempDir(), "main")
+	if err := os.WriteFile(path+".go", []byte(program), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, "go build -o "+path+" "+path+".go")
+
+	cmd := exec.Command(path)
+	cmd.Env = append(os.Environ(), "DATABASE_URL="+pgtest.Database(t).DSN)
+	replica := rig.Start(t, cmd)
+	pgtest.Eventually(t, maxWait, "the work has begun", func() (bool, string) {
+		return strings.Contains(replica.Log.String(), "began"), replica.Log.String()
+	})
+
+	replica.Stop() // requires the exit code 0
+	if !strings.Contains(replica.Log.String(), "ended") {
+		t.Error("the work was cut off")
+	}
+}
+
 // Two replicas run the README's program, and the exporter serves the lines that the README shows.
 func TestProgramOfTheREADMELeadsOnOneReplica(t *testing.T) {
 	t.Parallel()
