@@ -120,9 +120,12 @@ func (r *Runner) Elector() *leader.Elector { return r.elector }
 func (r *Runner) IsLeader() bool { return r.config.Leader.IsLeader() }
 
 // Do runs fn if this replica leads, as [leader.Elector.Do] does. A stop waits for fn, as for a pass. Use it for the
-// batches of [Runner.WhileLeader].
+// batches of [Runner.WhileLeader], with that function's context or a child of it.
+//
+// The metrics show such a call as a running pass, so an alert reports a batch that hangs. Wait for input outside fn. If
+// a healthy batch takes more than 15 minutes, give ctx a deadline.
 func (r *Runner) Do(ctx context.Context, fn func(ctx context.Context) error) (bool, error) {
-	return r.config.Leader.Do(ctx, fn)
+	return pass.Batch(ctx, func() (bool, error) { return r.config.Leader.Do(ctx, fn) })
 }
 
 // Run runs the election and all work until ctx ends. It then lets running passes and jobs finish, hands the leadership

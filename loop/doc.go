@@ -49,7 +49,8 @@
 // Leadership can overlap for a short time (see package leader), so two replicas may run the same pass at once. Write to
 // the database with leader.BeginFunc, which keeps the old leader from committing. Make other work safe to repeat.
 //
-// A pass that ignores its context continues after the term has ended, and blocks its loop.
+// A pass that ignores its context continues after the term has ended, and blocks its loop. So does the
+// function of a WhileLeader, which then logs one warning.
 //
 // Ready only reports passes that have ended. A pass that hangs logs one warning, and
 // plexsphere_background_loop_running stays 1.

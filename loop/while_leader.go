@@ -35,7 +35,8 @@ func NewWhileLeader(cfg Config, run func(ctx context.Context) error) (*WhileLead
 }
 
 // Run calls the function once in each term of this replica, until ctx ends. It then returns nil. The function's context
-// ends when the replica loses leadership.
+// ends when the replica loses leadership. If the function goes on after that, the metrics show it as a running pass,
+// and a warning is logged after a minute.
 //
 // If the function returns nil before its term ends, Run calls it again in the next term. If it returns an error before
 // its term ends, Run returns that error. Run the WhileLeader under a worker.Supervisor, which then calls Run again. An
@@ -88,6 +89,6 @@ func isContextError(ctx context.Context, err error) bool {
 }
 
 func (w *WhileLeader) call(term context.Context) error {
-	defer w.metrics.Begin()()
-	return catch.Readable(w.run(pass.Runner{Metrics: w.metrics, Logger: w.config.Logger}.Named(term)))
+	runner := pass.Runner{Metrics: w.metrics, Logger: w.config.Logger}
+	return catch.Readable(runner.Watch(term, w.run))
 }

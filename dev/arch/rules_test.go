@@ -90,7 +90,7 @@ func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
 		{
 			[]string{rules + "workers", rules + "loops", "docs/maintainers/README.md#Cases of loops"},
 			"WTL",
-			[]string{"worker", "loop", "cmd/plexsphere-demo", "internal/demo"},
+			[]string{"worker", "loop", "background", "cmd/plexsphere-demo", "internal/demo"},
 			[]string{"W1", "T1", "L17"},
 		},
 	} {

@@ -8,35 +8,38 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// stalledAfter is how long a pass without a Timeout may run before the alerts report it.
-const stalledAfter = 15 * time.Minute
-
 // Due returns when a loop is due, or false if this replica does not say. It must be safe for concurrent use.
 type Due func() (time.Time, bool)
 
 // state is what the gauges say about one loop. A time or a duration that is zero has no series.
 type state struct {
-	dueFunc           Due // nil if the loop has no passes
-	due               time.Time
-	firstDueFunc      Due // nil unless the loop is a scheduled job
-	interval, timeout time.Duration
-	isRunning         bool
-	started           time.Time
-	lastSuccess       time.Time
-	failures          int
+	span // of the latest pass
+
+	dueFunc      Due // nil if the loop is self-paced
+	due          time.Time
+	firstDueFunc Due // nil unless the loop is a scheduled job
+	interval     time.Duration
+	isRunning    bool
+	lastSuccess  time.Time
+	failures     int
 }
 
-// isWorse reports whether s becomes overdue or stalled before other.
+// isWorse reports whether s becomes overdue or stalled before other. A self-paced loop never displaces another kind,
+// because the alerts would read its gauges together with the other's counters.
 func (s state) isWorse(other state) bool {
-	if s.due.IsZero() || other.due.IsZero() {
+	switch {
+	case s.dueFunc == nil && other.dueFunc == nil:
+		return s.stallsBefore(other.span)
+	case s.due.IsZero() || other.due.IsZero():
 		return !s.due.IsZero()
+	default:
+		return s.deadline().Before(other.deadline())
 	}
-	return s.deadline().Before(other.deadline())
 }
 
 func (s state) deadline() time.Time {
 	if s.isRunning {
-		return s.started.Add(max(s.timeout, stalledAfter))
+		return s.stallsAt()
 	}
 	return s.due
 }
@@ -60,9 +63,12 @@ func newGauges() *gauges {
 		firstDue: desc("first_due_timestamp_seconds", "When a new scheduled job is first due, counted from the start of "+
 			"this replica. Only on a standby, and only until it has seen the job's row."),
 		interval: desc("interval_seconds", "The period of a loop that repeats, as passed to Every."),
-		timeout:  desc("timeout_seconds", "Time limit of a pass. Absent if there is none."),
-		running:  desc("running", "1 while this replica runs a pass, or a loop that runs all the time, else 0."),
-		started:  desc("pass_start_timestamp_seconds", "When the latest pass on this replica began. Absent before that."),
+		timeout: desc("timeout_seconds", "Time limit of a pass. For WhileLeader, the time from the start of a call of Do "+
+			"to its context's deadline, until the term ends. Absent if there is none."),
+		running: desc("running", "1 while this replica runs a pass, or a loop that runs all the time, else 0."),
+		started: desc("pass_start_timestamp_seconds", "When the latest pass on this replica began. Absent before that. "+
+			"For WhileLeader, when a running call of Do began, or when the term ended if the function still runs. "+
+			"Absent otherwise."),
 		lastSuccess: desc("last_success_timestamp_seconds",
 			"Time of the last successful pass that this replica ran, or read for a scheduled job. Absent until there is one."),
 		failures: desc("consecutive_failures",
@@ -110,24 +116,33 @@ func (g *gauges) snapshot() map[string][]state {
 	all := make(map[string][]state, len(g.latest))
 	for loop, latest := range g.latest {
 		for _, m := range g.active[loop] {
-			all[loop] = append(all[loop], m.state)
+			all[loop] = append(all[loop], m.current())
 		}
 		if all[loop] == nil {
-			all[loop] = []state{latest.state}
+			all[loop] = []state{latest.current()}
 		}
 	}
 	return all
+}
+
+// current returns the state of the loop. The caller holds gauges.mu.
+func (m *Metrics) current() state {
+	s := m.state
+	if m.call != nil {
+		s.span = m.call.pass()
+	}
+	return s
 }
 
 // worst returns the loop that is closest to an alert, with the most failures that any of them has.
 func worst(states []state) state {
 	found, failures := states[0], 0
 	for _, s := range states {
-		if s.dueFunc == nil {
-			continue
-		}
-		if due, isKnown := s.dueFunc(); isKnown {
-			s.due, failures = due, max(failures, s.failures)
+		if s.dueFunc != nil {
+			if due, isKnown := s.dueFunc(); isKnown {
+				s.due = due
+				failures = max(failures, s.failures)
+			}
 		}
 		if s.isWorse(found) {
 			found = s

@@ -27,6 +27,7 @@ type Metrics struct {
 	missed   *prometheus.CounterVec
 	gauges   *gauges
 	state    state // guarded by gauges.mu
+	call     *call // guarded by gauges.mu; nil unless the function of a self-paced loop runs
 }
 
 // Register registers the metrics, or returns those that reg already has. It creates the series of the loop. A nil reg
@@ -73,12 +74,11 @@ func (m *Metrics) AddPasses(interval, timeout time.Duration, due Due) {
 // AddFirstDue creates the series of a scheduled job that no leader may have had yet.
 func (m *Metrics) AddFirstDue(due Due) { m.set(func() { m.state.firstDueFunc = due }) }
 
-// Begin sets the running gauge to 1 until end is called.
+// Begin shows a running pass until end is called.
 func (m *Metrics) Begin() (end func()) {
 	m.set(func() {
-		if m.state.isRunning = true; m.state.dueFunc != nil {
-			m.state.started = time.Now()
-		}
+		m.state.isRunning = true
+		m.state.started = time.Now()
 	})
 	return func() { m.set(func() { m.state.isRunning = false }) }
 }
