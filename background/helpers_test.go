@@ -29,13 +29,13 @@ type replica struct {
 	stop     func() error // returns the result of Run
 }
 
-func newReplica(t *testing.T, cfg background.Config) *replica {
-	t.Helper()
+func newReplica(tb testing.TB, cfg background.Config) *replica {
+	tb.Helper()
 	r := &replica{logs: &logtest.Lines{}, registry: prometheus.NewRegistry()}
 	cfg.Logger, cfg.Registerer = slog.New(r.logs), r.registry
 	var err error
 	if r.Runner, err = background.New(cfg); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return r
 }
@@ -49,14 +49,14 @@ func leading(t *testing.T) *replica {
 }
 
 // run calls Run in a goroutine, and stops it at the end of the test.
-func (r *replica) run(t *testing.T) *replica {
-	t.Helper()
+func (r *replica) run(tb testing.TB) *replica {
+	tb.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	var err error
 	go func() { defer close(done); err = r.Run(ctx) }()
 	r.stop = func() error { cancel(); <-done; return err }
-	t.Cleanup(func() { _ = r.stop() })
+	tb.Cleanup(func() { _ = r.stop() })
 	return r
 }
 
