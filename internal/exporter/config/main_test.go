@@ -3,7 +3,7 @@ package config_test
 import (
 	"testing"
 
-	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-func TestMain(m *testing.M) { cleanenv.Main(m) }
+func TestMain(m *testing.M) { pgtest.Main(m) }
