@@ -83,7 +83,7 @@ func (l *trackedLock) observe(o observation, resumed ...Term) (changes []Term) {
 	}
 	changes = l.updateTerm(&o, resumed)
 	if l.state.Known && len(changes) == 0 && o.activity.HasTerm && !l.previous.lastStatement.IsZero() {
-		l.heartbeat.measure(o.lastStatement.Sub(l.previous.lastStatement))
+		l.heartbeat.measure(o.lastStatement.Sub(l.previous.lastStatement), l.previous.activity.HeartbeatAge)
 	}
 	if l.busyPolls++; o.activity.HasTerm || o.lastStatement.Equal(l.previous.lastStatement) {
 		l.busyPolls = 0

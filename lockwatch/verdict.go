@@ -76,8 +76,15 @@ func (h *heartbeat) interval() time.Duration {
 }
 
 // measure records the time between two statements of a holder with a term. Short pauses are not between two checks.
-func (h *heartbeat) measure(pause time.Duration) {
-	if pause >= h.assumed/2 {
+//
+// A long pause can also span several checks that no poll saw. So it counts only if the holder was silent for at least
+// half of it. silence is what the previous poll saw, or nil if that is unknown.
+func (h *heartbeat) measure(pause time.Duration, silence *time.Duration) {
+	isShort := pause < h.assumed/2
+	isLong := pause > h.assumed+h.assumed/2
+	wasSilent := silence != nil && *silence >= pause/2
+
+	if !isShort && (!isLong || wasSilent) {
 		h.measured = [2]time.Duration{pause, h.measured[0]}
 	}
 }

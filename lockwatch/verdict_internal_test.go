@@ -111,6 +111,59 @@ func TestPollsMeasureGaps(t *testing.T) {
 	}
 }
 
+// watchOutage polls replicas of a check interval that the tracker is not told. After ten minutes, nobody leads for the
+// length of the outage.
+func watchOutage(check, poll, outage time.Duration) Leadership {
+	const ends = 10*time.Minute - time.Second
+	key := lockkey.BackgroundLeader()
+	tracker := newLockTracker(Config{Locks: []Lock{{Key: key}}}.withDefaults())
+
+	for elapsed := time.Duration(0); elapsed < 2*ends; elapsed += poll {
+		now := playStart().Add(elapsed)
+		leader := func(term uint32, leadsFor time.Duration) observation {
+			silence := leadsFor % check
+			return observation{
+				holder: &Holder{PID: 1}, term: term, lastStatement: now.Add(-silence), activity: Activity{&silence, true},
+			}
+		}
+
+		result := of("db", now, nil)
+		if elapsed < ends {
+			result.databases["db"].locks[key] = leader(1, elapsed)
+		} else if elapsed >= ends+outage {
+			result.databases["db"].locks[key] = leader(2, elapsed-ends-outage)
+		}
+
+		timing := pollTiming{now, now, staleAfter * poll}
+		tracker.update(result, true, timing)
+		tracker.expire(timing)
+	}
+
+	return tracker.states()[0].Leadership
+}
+
+func TestSlowPollsAreNotMistakenForSlowChecks(t *testing.T) {
+	const s = time.Second
+	for name, test := range map[string]struct {
+		check, poll, outage time.Duration
+		gaps                uint64
+		maxHandover         time.Duration
+	}{
+		"outage, slow polls":           {5 * s, 15 * s, 30 * s, 1, 5500 * time.Millisecond},
+		"outage, polls miss a few":     {5 * s, 7 * s, 16 * s, 1, 5500 * time.Millisecond},
+		"takeover, slow polls":         {5 * s, 15 * s, 5 * s, 0, 5500 * time.Millisecond},
+		"slow takeover":                {20 * s, s, 20 * s, 0, 22 * s},
+		"slow takeover and slow polls": {20 * s, 15 * s, 20 * s, 0, 22 * s},
+		"outage of slow replicas":      {20 * s, 15 * s, 60 * s, 1, 22 * s},
+	} {
+		got := watchOutage(test.check, test.poll, test.outage)
+		if got.Gaps != test.gaps || got.MaxHandover != test.maxHandover {
+			t.Errorf("%s: %d gaps of over %v, want %d of over %v", name, got.Gaps, got.MaxHandover, test.gaps,
+				test.maxHandover)
+		}
+	}
+}
+
 func TestOnlyTheLastGapsAreKept(t *testing.T) {
 	if got := measure(strings.Repeat(".......H", 150)); got.Gaps != 150 || len(got.RecentGaps) != 100 ||
 		got.RecentGaps[99] != got.LastGap {
