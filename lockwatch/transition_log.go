@@ -5,13 +5,16 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 )
 
 // transitionLog logs changes of a target's state. Only the goroutine that polls uses it.
 type transitionLog struct {
 	logger  *slog.Logger
 	reason  string   // why the target is down, as last logged; empty if it is up
+	causes  []string // errors of this outage, as logged, without their digits
 	standby bool     // the target is a hot standby, as last logged
 	missing []string // missing databases, as last logged
 	refused []string // functions that the server refuses, as logged
@@ -27,17 +30,16 @@ type transitionLog struct {
 func (l *transitionLog) logPoll(s Snapshot, missing []string) {
 	ctx := context.Background()
 	if s.Err != nil {
-		if reason := reasonOf(s.Err); reason != l.reason {
-			l.reason = reason
-			l.logger.WarnContext(ctx, "target down", slog.String("reason", reason), slog.Any("error", s.Err),
-				slog.Duration("next_poll", s.Interval))
-		}
+		l.logFailure(s)
 		return
 	}
+
 	if l.reason != "" {
 		l.logger.InfoContext(ctx, "target up")
 	}
 	l.reason = ""
+	l.causes = nil
+
 	if s.InRecovery != l.standby {
 		l.standby = s.InRecovery
 		if l.standby {
@@ -46,15 +48,37 @@ func (l *transitionLog) logPoll(s Snapshot, missing []string) {
 			l.logger.InfoContext(ctx, "the server is a primary")
 		}
 	}
-	if !slices.Equal(missing, l.missing) {
-		l.missing = missing
+
+	if len(missing) > 0 && !slices.Equal(missing, l.missing) {
 		l.logger.WarnContext(ctx, "configured databases not found", slog.Any("databases", missing))
 	}
+	l.missing = missing
+
 	l.logHolders(s.Changes)
 	isInvisible := func(lock LockState) bool { return lock.Holder() != nil && !lock.Holder().Visible }
 	if slices.ContainsFunc(s.Locks, isInvisible) && firstTime(&l.warnedInvisible) {
 		l.logger.WarnContext(ctx, "the role cannot see the holder's details: grant it pg_read_all_stats, "+
 			"or pg_monitor if a managed server refuses that")
+	}
+}
+
+// logFailure logs each distinct error of an outage once. It also logs each change of the reason, so that the last line
+// agrees with the metrics.
+func (l *transitionLog) logFailure(s Snapshot) {
+	const maxCauses = 10 // a server can send another text each time
+
+	reason := reasonOf(s.Err)
+	cause := strings.Join(strings.FieldsFunc(s.Err.Error(), unicode.IsDigit), "") // ports and durations vary
+
+	isNew := len(l.causes) < maxCauses && !slices.Contains(l.causes, cause)
+	if isNew {
+		l.causes = append(l.causes, cause)
+	}
+
+	if isNew || reason != l.reason {
+		l.reason = reason
+		l.logger.WarnContext(context.Background(), "target down", slog.String("reason", reason),
+			slog.Any("error", s.Err), slog.Duration("next_poll", s.Interval))
 	}
 }
 
