@@ -49,6 +49,7 @@ func parseDSN(dsn string) (p parsed, err error) {
 	if err := cmp.Or(rejectImplausible(p.config), p.applyVariables()); err != nil {
 		return parsed{}, err
 	}
+	closeOnFatal(&p.config.Config)
 	p.shareRoots()
 	p.applyRole()
 	if err := p.applyRules(writtenKeys(dsn)); err != nil {

@@ -71,7 +71,7 @@ func (p *parsed) lackPassword(reason string) {
 	p.warn("%s", reason)
 	onError := p.config.OnPgError
 	p.config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
-		// PgBouncer has no code of its own for a wrong password.
+		// PgBouncer has no code of its own for a wrong password, but it never translates its messages.
 		if err.Code == "28P01" || err.Code == "08P01" && strings.Contains(err.Message, "authentication failed") {
 			err.Message += " (" + reason + ")"
 		}
