@@ -2,6 +2,7 @@ package lockwatch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -87,9 +88,13 @@ func (w *Watcher) follow(ctx context.Context) {
 	if err != nil {
 		if pgconnect.ShuttingDown(w.conn.PgConn, err) != nil {
 			w.disconnect()
+		} else if !errors.Is(ctx.Err(), context.Canceled) {
+			w.transitions.logFailedConnection(err)
 		}
 		return
 	}
+	w.transitions.logWorkingConnection()
+
 	isBetter := w.follower.isBetter(found)
 	for i := 1; i < followAgreement && isBetter && !w.follower.current.inRecovery; i++ {
 		another, again, err := w.reach(ctx, w.conn.refused)

@@ -37,6 +37,7 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 		if w.conn, err = w.connect(ctx); err != nil {
 			return pollResult{}, err
 		}
+		w.transitions.logWorkingConnection()
 	}
 	result, err := w.conn.read(ctx)
 	if err != nil && w.findRefused(ctx, err) {

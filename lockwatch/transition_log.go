@@ -22,6 +22,8 @@ type transitionLog struct {
 	slow           bool // readings are less frequent than configured, as last logged
 	contradictions int  // readings in a row that contradict slow
 
+	failedConnections int // new connections in a row that failed beside the kept one
+
 	// Warnings that were already logged. Each one is logged only once.
 	warnedInvisible, warnedPooler, warnedPassword bool
 }
@@ -109,6 +111,28 @@ func (l *transitionLog) logHolders(changes []Term) {
 				slog.String("datname", term.Datname))
 		}
 	}
+}
+
+// lastingFailures is how many new connections in a row must fail for a warning. A single failure is usual behind a load
+// balancer, or near a connection limit.
+const lastingFailures = 3
+
+// logFailedConnection warns once if new connections keep failing while the kept one is open.
+func (l *transitionLog) logFailedConnection(err error) {
+	l.failedConnections++
+
+	if l.failedConnections == lastingFailures {
+		l.logger.WarnContext(context.Background(), "cannot open a new connection", slog.Any("error", err))
+	}
+}
+
+// logWorkingConnection logs that the warning of logFailedConnection no longer applies.
+func (l *transitionLog) logWorkingConnection() {
+	if l.failedConnections >= lastingFailures {
+		l.logger.InfoContext(context.Background(), "new connections work again")
+	}
+
+	l.failedConnections = 0
 }
 
 // logMove logs that the watcher now uses another server or database.
