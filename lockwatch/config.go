@@ -47,7 +47,8 @@ type Lock struct {
 // Config configures a [Watcher].
 type Config struct {
 	// ConnConfig returns the settings of the connection. Required. It is called for each connection, so a changed password
-	// takes effect with the next one. Its errors are logged and must not contain secrets.
+	// takes effect with the next one. Its errors are logged and must not contain secrets. Calls never overlap. If
+	// one takes longer than half of PollTimeout while a connection is open, polls and OnSnapshot go on beside it.
 	ConnConfig func() (*pgx.ConnConfig, error)
 	// Locks are the locks to watch. At least one is required. Each needs a unique Name and a Key.
 	Locks []Lock

@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/pgconnect"
@@ -45,7 +46,7 @@ type connection struct {
 // connect opens a connection. It runs no statement, because each poll brings its own settings.
 func (w *Watcher) connect(ctx context.Context) (*connection, error) {
 	w.follower.checkedAt = time.Now()
-	config, err := w.connConfig()
+	config, err := w.connConfig(ctx)
 	if err != nil {
 		return nil, &connectError{err}
 	}
@@ -70,8 +71,8 @@ func (w *Watcher) connect(ctx context.Context) (*connection, error) {
 }
 
 // connConfig returns a copy of the caller's configuration with the watcher's application_name, limits and TLS warning.
-func (w *Watcher) connConfig() (*pgconn.Config, error) {
-	base, err := w.cfg.ConnConfig()
+func (w *Watcher) connConfig(ctx context.Context) (*pgconn.Config, error) {
+	base, err := w.baseConfig(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +92,15 @@ func (w *Watcher) connConfig() (*pgconn.Config, error) {
 		return conn, nil
 	}
 	return config, nil
+}
+
+// baseConfig returns the caller's configuration. While a connection is open, it waits only until ctx ends.
+func (w *Watcher) baseConfig(ctx context.Context) (*pgx.ConnConfig, error) {
+	if w.conn == nil {
+		return w.configs.call(w.cfg.ConnConfig)
+	}
+
+	return w.configs.callWithin(ctx, w.cfg.ConnConfig)
 }
 
 // closeOnFatal makes a fatal error end the connection in any language of the server. pgx's own handler compares the

@@ -37,7 +37,7 @@ func TestFatalErrorIsReportedInAnyLanguage(t *testing.T) {
 func TestTranslatedErrorKeepsTheConnection(t *testing.T) {
 	w := failing(t)
 	w.cfg.ConnConfig = func() (*pgx.ConnConfig, error) { return pgx.ParseConfig("host=/recording") }
-	config, err := w.connConfig()
+	config, err := w.connConfig(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

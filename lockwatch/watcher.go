@@ -15,6 +15,7 @@ type Watcher struct {
 
 	// Owned by the goroutine that polls. It is the one that called Run or Poll.
 	conn        *connection // nil between connections
+	configs     configCaller
 	locks       lockTracker
 	follower    follower
 	budget      budget
@@ -51,6 +52,7 @@ func (w *Watcher) Snapshot() Snapshot { return w.snapshot.Load().at(time.Now()) 
 // returns nil when ctx ends, and continues after failed polls. If the server refuses the login, the time between two
 // polls grows to 30 seconds. Do not call Run or Poll while another call of Run is active.
 func (w *Watcher) Run(ctx context.Context) error {
+	defer w.configs.wait()
 	defer w.disconnect()
 	timer := time.NewTimer(0)
 	defer timer.Stop()

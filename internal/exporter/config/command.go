@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -46,7 +47,7 @@ func commandFromEnvironment() string {
 
 // Connector returns a function that reads the source for each connection. The function remembers the password of the
 // command for 5 minutes, or until the server refuses it. The command is killed when ctx ends. Only one goroutine at a
-// time may call the function or use its connections.
+// time may call the function, but others may use its connections meanwhile.
 func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 	if s.PasswordCommand.Args == nil {
 		return s.ConnConfig
@@ -54,12 +55,14 @@ func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 	var password string
 	var commandErr error
 	var expires time.Time
+	var isRefused atomic.Bool
 	return func() (*pgx.ConnConfig, error) {
 		config, err := s.ConnConfig()
 		if err != nil {
 			return nil, err
 		}
-		if !time.Now().Before(expires) {
+		if isRefused.Load() || !time.Now().Before(expires) {
+			isRefused.Store(false)
 			password, commandErr = s.PasswordCommand.run(ctx)
 			expires = time.Now().Add(passwordLifetime)
 			if commandErr != nil {
@@ -70,7 +73,7 @@ func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 		onError := config.OnPgError
 		config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
 			if strings.HasPrefix(err.Code, "28") { // the server refuses the login
-				expires = time.Time{}
+				isRefused.Store(true)
 			}
 			return onError(conn, err)
 		}
