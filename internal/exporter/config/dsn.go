@@ -35,6 +35,10 @@ func parseDSN(dsn string) (p parsed, err error) {
 	}
 	dsn = p.dropCommas(dsn)
 	p.written = writtenPairs(dsn)
+
+	endTurn := parseTurns.take()
+	defer endTurn()
+
 	marked, err := checkDriverFiles(p.written)
 	if err != nil {
 		return parsed{}, err
