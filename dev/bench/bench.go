@@ -113,13 +113,18 @@ func (b *bench) add(r row) error {
 	return nil
 }
 
-// server starts a PostgreSQL server that has enough connections for every part, and room for this number of locks.
+// server starts a PostgreSQL server that has room for this number of locks.
 func (b *bench) server(ctx context.Context, locks int) (*pgserver.Server, error) {
+	return pgserver.Start(ctx, b.template, serverOptions(locks))
+}
+
+// serverOptions allows enough connections for every part, and this number of locks.
+func serverOptions(locks int) pgserver.Options {
 	const connections = 700
-	return pgserver.Start(ctx, b.template, pgserver.Options{Settings: map[string]string{
+	return pgserver.Options{Settings: map[string]string{
 		"max_connections": fmt.Sprint(connections), "max_locks_per_transaction": fmt.Sprint(64 + 2*locks/connections),
 		"autovacuum": "off", "shared_buffers": "64MB",
-	}})
+	}}
 }
 
 // connect opens a connection with this application name. The caller closes it.

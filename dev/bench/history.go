@@ -109,7 +109,7 @@ func (b *bench) peaks(ctx context.Context, bed *testbed, program string) (export
 
 // peakOfCheck returns the peak memory of a check of all databases, which needs the history.
 func (b *bench) peakOfCheck(ctx context.Context, bed *testbed, program, history string) (float64, error) {
-	targets, err := b.writeTargets(bed, b.plan.targets, `databases: ["*"]`)
+	targets, err := b.writeTargets(bed.server.DSN("postgres"), b.plan.targets, `databases: ["*"]`)
 	if err != nil {
 		return 0, err
 	}

@@ -82,6 +82,7 @@ func parts() []part {
 		{"history", measureHistory},
 		{"hostile", measureHostile},
 		{"scale", measureScale},
+		{"bundle", measureBundle},
 		{"elector", measureElector},
 		{"guard", measureGuard},
 		{"schedule", measureSchedule},

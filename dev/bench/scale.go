@@ -80,24 +80,27 @@ func (b *bench) loadOfTargets(ctx context.Context, count int) (got load, err err
 // startTargets starts an exporter with this number of targets, which are all on the same server. It waits until the
 // exporter has polled every target.
 func (b *bench) startTargets(ctx context.Context, bed *testbed, program string, count int, flags ...string) error {
-	file, err := b.writeTargets(bed, count, "")
+	file, err := b.writeTargets(bed.server.DSN("postgres"), count, "")
 	if err != nil {
 		return err
 	}
 	return bed.start(ctx, func(address string) (*exec.Cmd, error) {
 		return exec.Command(program, append(flags, "--config.file="+file, "--web.listen-address="+address)...), nil
-	}, func(page string) bool {
-		return strings.Count(page, "\nleader_exporter_pg_locks_read_timestamp_seconds{") == count
-	})
+	}, func(page string) bool { return polledTargets(page) == count })
+}
+
+// polledTargets returns how many targets on a metrics page have had a successful poll.
+func polledTargets(page string) int {
+	return strings.Count(page, "\nleader_exporter_pg_locks_read_timestamp_seconds{")
 }
 
 // writeTargets writes a configuration file, and returns its path. Each target has a lock with these further keys.
-func (b *bench) writeTargets(bed *testbed, count int, keys string) (string, error) {
+func (b *bench) writeTargets(dsn string, count int, keys string) (string, error) {
 	var text strings.Builder
 	text.WriteString("targets:\n")
 	for n := range count {
 		fmt.Fprintf(&text, "- {name: t%d, dsn: %q, locks: [{name: background-leader, key: plxs/1, %s}]}\n", n,
-			bed.server.DSN("postgres"), keys)
+			dsn, keys)
 	}
 	file := filepath.Join(b.folder, "fleet.yml")
 	return file, os.WriteFile(file, []byte(text.String()), 0o600)
