@@ -18,9 +18,28 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
 
-// startMonitoring edits the example files and starts their programs as Install says, but with shorter intervals. It
-// returns what the pager receives, and the address of Prometheus.
+// timing says how the intervals of a test differ from those of the example files.
+type timing struct {
+	scrapeInterval string
+	routes         []string // changes to Alertmanager's file, as for copyEdited
+	rules          string   // a script that writes background-leader.rules.yaml
+}
+
+// startMonitoring is like timing.startMonitoring, with very short intervals.
 func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
+) (pages *syncbuf.Buffer, prometheus string) {
+	t.Helper()
+	return timing{
+		scrapeInterval: "500ms",
+		routes:         []string{"(30s|5m)\n", "200ms\n"},
+		rules: "leader-exporter rules --check-interval=1s --scrape-interval=500ms --evaluation-interval=500ms " +
+			"> background-leader.rules.yaml",
+	}.startMonitoring(t, folder, exporter, replicas...)
+}
+
+// startMonitoring edits the example files and starts their programs as Install says. It returns what the pager
+// receives, and the address of Prometheus.
+func (i timing) startMonitoring(t testing.TB, folder, exporter string, replicas ...string,
 ) (pages *syncbuf.Buffer, prometheus string) {
 	t.Helper()
 	pages = new(syncbuf.Buffer)
@@ -34,28 +53,23 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 		FindStringSubmatch(manual.Block(t, "sh", "alertmanager --config.file"))
 
 	copyEdited(t, folder, "alerts/alertmanager.example.yml",
-		"http://127.0.0.1:9099", webhooks.URL, "(30s|5m)\n", "200ms\n")
+		append([]string{"http://127.0.0.1:9099", webhooks.URL}, i.routes...)...)
 	alertmanager := rig.ServeReady(t, scriptIn(folder, "exec prometheus-"+commands[2], "--cluster.listen-address="))
 	job, scraped := `  - job_name: plexsphere\n(    .*\n)+`, ""
 	if len(replicas) > 0 {
-		job, scraped = `api-1:9090.*api-3:9090`, strings.Join(replicas, `", "`)
+		job, scraped = `api-1:8081.*api-3:8081`, strings.Join(replicas, `", "`)
 	}
-	copyEdited(t, folder, "deploy/prometheus/prometheus.yml", job, scraped, "15s", "500ms",
+	copyEdited(t, folder, "deploy/prometheus/prometheus.yml", job, scraped, "15s", i.scrapeInterval,
 		"leader-exporter:18861", exporter, "deployment: prod", "deployment: reports", "127.0.0.1:9093", alertmanager.Address)
-	rules, err := exec.CommandContext(t.Context(), "leader-exporter", "rules", "--check-interval=1s",
-		"--scrape-interval=500ms", "--evaluation-interval=500ms").Output()
-	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, "background-leader.rules.yaml"), rules, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
+	if out, err := scriptIn(folder, i.rules).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
 	}
 	return pages, rig.ServeReady(t, scriptIn(folder, "exec "+commands[1])).Address
 }
 
 // copyEdited copies a file of the repository into the folder, and returns its new path. The changes are pairs of a
 // pattern and its replacement.
-func copyEdited(t *testing.T, folder, path string, changes ...string) string {
+func copyEdited(t testing.TB, folder, path string, changes ...string) string {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(manual.Root(t), path))
 	for i := 0; i < len(changes); i += 2 {
@@ -71,7 +85,7 @@ func copyEdited(t *testing.T, folder, path string, changes ...string) string {
 }
 
 // serveScript runs a script in the folder. Its last command gets the flags, and the one that rig.Serve adds.
-func serveScript(t *testing.T, folder, script string, flags ...string) *rig.Process {
+func serveScript(t testing.TB, folder, script string, flags ...string) *rig.Process {
 	t.Helper()
 	return rig.Serve(t, scriptIn(folder, script, flags...))
 }

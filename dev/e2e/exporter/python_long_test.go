@@ -271,7 +271,7 @@ func (s *pythonService) awaitPage(t *testing.T, pattern string) {
 	})
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
