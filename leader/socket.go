@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/hook"
+	"github.com/plexsphere/leader-exporter/internal/pgconnect"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
@@ -30,24 +30,9 @@ func detach(bounded context.Context, conn *pgconn.PgConn, onNotification func())
 	}
 	hijacked.Config = hijacked.Config.Copy()
 	hijacked.Config.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) { onNotification() }
-	hijacked.Config.OnPgError = closeOnFatal(hijacked.Config.OnPgError)
+	pgconnect.CloseOnFatal(hijacked.Config)
 	hijacked.Conn = withDeadlines(hijacked.Conn)
 	return pgconn.Construct(hijacked)
-}
-
-// closeOnFatal returns a handler that calls the pool's handler, if there is one, and closes the connection after each
-// FATAL error. While pgx waits for a notification, it returns only errors that close the connection. Its default
-// handler misses a FATAL that the server has translated, and the application's may miss any.
-func closeOnFatal(ofPool pgconn.PgErrorHandler) pgconn.PgErrorHandler {
-	return func(conn *pgconn.PgConn, err *pgconn.PgError) (staysOpen bool) {
-		staysOpen = true
-		if ofPool != nil {
-			staysOpen = ofPool(conn, err)
-		}
-
-		// A pooler may send only the field that PostgreSQL translates.
-		return staysOpen && cmp.Or(err.SeverityUnlocalized, err.Severity) != "FATAL"
-	}
 }
 
 // dialInTime returns a DialFunc that returns when its context ends, even if dial does not: some tunnels ignore the

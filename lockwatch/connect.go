@@ -81,7 +81,7 @@ func (w *Watcher) connConfig(ctx context.Context) (*pgconn.Config, error) {
 		config.RuntimeParams["application_name"] = applicationName
 	}
 	pgconnect.LimitInput(config, maxMessage, maxReceived)
-	closeOnFatal(config)
+	pgconnect.CloseOnFatal(config)
 	config.AfterNetConnect = func(ctx context.Context, config *pgconn.Config, conn net.Conn) (net.Conn, error) {
 		if config.Password != "" && isRemoteWithoutTLS(conn) {
 			w.transitions.warnPasswordWithoutTLS(conn.RemoteAddr())
@@ -101,16 +101,6 @@ func (w *Watcher) baseConfig(ctx context.Context) (*pgx.ConnConfig, error) {
 	}
 
 	return w.configs.callWithin(ctx, w.cfg.ConnConfig)
-}
-
-// closeOnFatal makes a fatal error end the connection in any language of the server. pgx's own handler compares the
-// translated severity. If it misses the error, pgx reports only that the server hung up.
-func closeOnFatal(config *pgconn.Config) {
-	onError := config.OnPgError
-	config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
-		staysOpen := onError == nil || onError(conn, err)
-		return staysOpen && err.SeverityUnlocalized != "FATAL"
-	}
 }
 
 // explainClosed adds the reason to pgconn.ErrConnClosed, which is all that pgx returns if a response starts with an

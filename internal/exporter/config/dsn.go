@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/plexsphere/leader-exporter/internal/input"
+	"github.com/plexsphere/leader-exporter/internal/pgconnect"
 )
 
 // parsed is a connection string that was read.
@@ -53,7 +54,7 @@ func parseDSN(dsn string) (p parsed, err error) {
 	if err := cmp.Or(rejectImplausible(p.config), p.applyVariables()); err != nil {
 		return parsed{}, err
 	}
-	closeOnFatal(&p.config.Config)
+	pgconnect.CloseOnFatal(&p.config.Config)
 	p.shareRoots()
 	p.applyRole()
 	if err := p.applyRules(writtenKeys(dsn)); err != nil {
