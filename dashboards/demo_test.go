@@ -50,7 +50,7 @@ func TestDemoWaitsForGrafanaAndLinksToEachDashboard(t *testing.T) {
 	for _, path := range []string{"deployment.json", "fleet.json", "../grafana-plugin/scripts/dashboard.mjs"} {
 		source, err := os.ReadFile(path)
 		match := uid.FindSubmatch(source)
-		if match == nil || !strings.Contains(out, "/d/"+string(match[1])+"?") {
+		if len(match) != 2 || !strings.Contains(out, "/d/"+string(match[1])+"?") {
 			t.Errorf("no link to %s: %q, %v\n%s", path, match, err, out)
 		}
 	}
