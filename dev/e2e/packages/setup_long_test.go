@@ -20,7 +20,8 @@ const localRepository = `
 	dpkg-deb --build /build /repository/haproxy.deb
 	cd /repository
 	cp /build/DEBIAN/control Packages
-	printf 'Filename: haproxy.deb\nSize: %s\nSHA256: %.64s\n' $(stat -c %s haproxy.deb) "$(sha256sum haproxy.deb)" >>Packages
+	printf 'Filename: haproxy.deb\nSize: %s\n' $(stat -c %s haproxy.deb) >>Packages
+	printf 'SHA256: %.64s\n' "$(sha256sum haproxy.deb)" >>Packages
 	rm -f /etc/apt/sources.list.d/*
 	echo 'deb [trusted=yes] copy:/repository /' >/etc/apt/sources.list`
 

@@ -235,7 +235,7 @@ func TestErrorsDescribeResponse(t *testing.T) {
 		"a problem": {func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(503)
 			_, _ = w.Write([]byte(`{"error":"busy now"}`))
-		}, "503 " + http.StatusText(503) + ": busy now"},
+		}, "503 " + http.StatusText(http.StatusServiceUnavailable) + ": busy now"},
 		"a page": {
 			func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>")) },
 			`not JSON: its content type is "text/html"`,
