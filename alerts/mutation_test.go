@@ -33,8 +33,8 @@ func TestLoadPromtoolTestsDetectEveryMutant(t *testing.T) {
 		t.Run(rule.Alert, func(t *testing.T) {
 			t.Parallel()
 			all := append([]mutant{{"no change", rule}}, mutants(t, rule)...)
-			survivors := survivors(t, rule.Alert, all)
 			reasons := equivalentMutants()[rule.Alert]
+			survivors := survivors(t, rule.Alert, all, 1+len(reasons))
 			if !survivors[0] {
 				t.Fatal("the tests fail for the unchanged rule")
 			}
@@ -55,8 +55,9 @@ func TestLoadPromtoolTestsDetectEveryMutant(t *testing.T) {
 	}
 }
 
-// survivors returns the indexes of the mutants that no promtool test of the alert detects.
-func survivors(t *testing.T, alert string, mutants []mutant) map[int]bool {
+// survivors returns the indexes of the mutants that no promtool test of the alert detects. This many are
+// expected.
+func survivors(t *testing.T, alert string, mutants []mutant, expected int) map[int]bool {
 	t.Helper()
 	alive := map[int]bool{}
 	for i := range mutants {
@@ -80,19 +81,22 @@ func survivors(t *testing.T, alert string, mutants []mutant) map[int]bool {
 	if out, err := rig.Promtool(t, "check", "rules", writeMutants(t, dir, mutants, alive)); err != nil {
 		removeDetected(out)
 	}
-	for suites := smallSuites(t, alert); len(suites) > 0 && len(alive) > 0; suites = suites[1:] {
+
+	// A test ends early if a rule cannot be evaluated. So a failed suite runs again if too many mutants are left.
+	suites := smallSuites(t, alert)
+	for i, firstRuns := 0, len(suites); i < len(suites) && (i < firstRuns || len(alive) > expected); i++ {
 		writeMutants(t, dir, mutants, alive)
-		out, err := rig.Promtool(t, "test", "rules", writeTests(t, dir, suites[0], alert, alive))
+		out, err := rig.Promtool(t, "test", "rules", writeTests(t, dir, suites[i], alert, alive))
 		if err == nil {
 			continue
 		}
+
 		before := len(alive)
 		removeDetected(out)
 		if len(alive) == before {
 			t.Fatalf("%v, but promtool names no mutant:\n%.2000s", err, out)
 		}
-		// A test ends early if a rule cannot be evaluated. So the suite runs again at the end, when few mutants are left.
-		suites = append(suites, suites[0])
+		suites = append(suites, suites[i])
 	}
 	return alive
 }
