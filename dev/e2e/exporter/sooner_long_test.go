@@ -21,8 +21,8 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
 )
 
-// pagePatience outlasts a page with the shipped files.
-const pagePatience = 5 * time.Minute
+// pagePatience outlasts a page with the shipped files, but not one that waits for their group_interval.
+const pagePatience = 4 * time.Minute
 
 // recipe has the settings that decide how soon a page comes.
 type recipe struct {
@@ -44,7 +44,7 @@ func getPagedSooner(tb testing.TB) recipe {
 	return recipe{
 		timing: timing{
 			scrapeInterval: flag("--scrape-interval"),
-			routes:         []string{pager, "${0}          group_wait: 0s\n"},
+			routes:         []string{pager, "${0}          group_wait: 0s\n          group_interval: 10s\n"},
 			rules:          rules,
 		},
 		checkInterval: flag("--check-interval"),
@@ -71,11 +71,14 @@ func TestLongQuickerPagesComeForBothFaultsButNotForATakeover(t *testing.T) {
 		s.awaitPage(t, "BackgroundLeaderMissing")
 	})
 
-	t.Run("two leaders", func(t *testing.T) {
+	t.Run("two leaders, and then none", func(t *testing.T) {
 		t.Parallel()
 		s := getPagedSooner(t).start(t)
 		s.moveStandby(t)
 		s.awaitPage(t, "BackgroundLeaderMultiple")
+
+		s.stopAll(t)
+		s.awaitPage(t, "BackgroundLeaderMissing")
 	})
 }
 
@@ -149,7 +152,7 @@ func (s *watchedService) stopAll(testing.TB) {
 func (s *watchedService) moveStandby(tb testing.TB) {
 	tb.Helper()
 	s.replicas[1].Stop()
-	rig.Start(tb, s.command(1, pgtest.Database(tb), "--web.listen-address="+s.replicas[1].Address))
+	s.replicas[1] = rig.Start(tb, s.command(1, pgtest.Database(tb), "--web.listen-address="+s.replicas[1].Address))
 }
 
 // await waits until the query has a result.

@@ -69,6 +69,8 @@ func TestRulesFollowTheIntervals(t *testing.T) {
 		  {name: import, key: "7", check_interval: 1h}]}]}`: {30 * s, 30 * s, 10 * s, 30 * s, 30 * s},
 		`{serviceMonitor: {interval: 1s}, prometheusRule: {checkInterval: 7s300ms, scrapeInterval: 1s500ms, interval: 7s,
 		  groupWait: 1m}}`: {7300 * ms, 1500 * ms, 1500 * ms, 7 * s, 60 * s},
+		`{config: {check_interval: 1s}, serviceMonitor: {enabled: true, interval: 5s},
+		  prometheusRule: {scrapeInterval: 5s, interval: 5s, groupWait: 0s}}`: {s, 5 * s, 5 * s, 5 * s, 30 * s},
 	} {
 		requireRules(t, renderRules(t, "--values="+write(t, strings.ReplaceAll(values, "\t", ""))).Spec, alerts.Params{
 			CheckInterval: want[0], ScrapeInterval: want[1], ScrapeTimeout: want[2], EvaluationInterval: want[3],
