@@ -175,7 +175,7 @@ func unknownKey(key string, written []string) error {
 		return errors.New("unknown key in the service file: " + advice)
 	case slices.ContainsFunc(written[:at], isPassword):
 		return errors.New("unknown key after the password, not shown because it may be a part of the password: " +
-			"quote the password, " + advice)
+			"quote the password, or " + advice)
 	case !identifier.MatchString(key): // for example a URL without postgres://
 		return errors.New("malformed connection string: want postgres://… or host=… dbname=…")
 	default:
