@@ -21,6 +21,7 @@ func TestPlainRoleFindsTheOldPrimaryOfASplitBrain(t *testing.T) {
 
 	type answer struct {
 		Server    any
+		Port      int
 		IsStandby bool
 		Cluster   int64
 		Timeline  *string
