@@ -5,6 +5,7 @@ package hacluster_test
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"syscall"
 	"time"
 
@@ -53,7 +54,7 @@ func faults() []fault {
 		{
 			name: "primary stopped in smart mode, then in fast mode", lasts: 10 * time.Second, oldStays: true,
 			inject: func(_ context.Context, _ *cluster, p *node) error { return p.Signal(syscall.SIGTERM) },
-			heal:   func(_ context.Context, _ *cluster, p *node) error { return p.Signal(syscall.SIGINT) },
+			heal:   func(_ context.Context, _ *cluster, p *node) error { return endSmartShutdown(p) },
 		},
 		{
 			// The old primary refuses new connections, but keeps its sessions while another node is promoted.
@@ -62,7 +63,7 @@ func faults() []fault {
 				return errors.Join(p.KillPatroni(), p.Signal(syscall.SIGTERM))
 			},
 			heal: func(_ context.Context, _ *cluster, p *node) error {
-				return errors.Join(p.Signal(syscall.SIGINT), p.Start())
+				return errors.Join(endSmartShutdown(p), p.Start())
 			},
 		},
 		{name: "primary cut off from etcd", promotes: true, inject: func(_ context.Context, _ *cluster, p *node) error {
@@ -80,4 +81,13 @@ func faults() []fault {
 			return c.RestartPgBouncer()
 		}},
 	}
+}
+
+// endSmartShutdown switches to the fast mode, unless the last client has already left and the server has stopped.
+func endSmartShutdown(n *hacluster.Node) error {
+	err := n.Signal(syscall.SIGINT)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
+		return nil
+	}
+	return err
 }
