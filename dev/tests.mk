@@ -61,7 +61,7 @@ test-quick:
 	+@$(TIMED) $(MAKE) -j 2 $(STRICT_PARTS) test-queries
 
 # Each of these takes one processor. So the other stays free for the faults, and takes the next part when they end.
-COMPUTING = test-rules-behind test-rules-3-behind test-simulated-behind
+COMPUTING = test-mutants-behind test-stories-behind test-rules-3-behind test-simulated-behind
 $(COMPUTING): export GOMAXPROCS = 1
 
 .PHONY: test-faults-and-rules all-faults
@@ -143,10 +143,15 @@ test-ha: ## Inject ROUNDS (3) faults into a failover cluster of Patroni, with SE
 	@LEADER_HA_ROUNDS=$(ROUNDS) LEADER_HA_SEED=$(SEED) $(TIMED) \
 		$(GO) -C dev/e2e/hacluster $(LONG) -timeout 0 -v -run '^TestHA'
 
-.PHONY: test-rules test-rules-3
-# The mutation test, and the stories of faults on promtool.
-test-rules:
-	@$(TIMED) $(GO) $(LONG) -timeout 30m -run '^Test(Load|Long)' ./alerts
+.PHONY: test-rules test-mutants test-stories test-rules-3
+# Both run on promtool. As one part, they would keep one processor busy long after the other has finished.
+test-rules: test-mutants test-stories
+
+test-mutants:
+	@$(TIMED) $(GO) $(LONG) -timeout 30m -run '^TestLoad' ./alerts
+
+test-stories:
+	@$(TIMED) $(GO) $(LONG) -timeout 30m -run '^TestLong' ./alerts
 
 # The engine is in a separate module, because it needs about 100 others.
 PROMETHEUS_3 = dev/tools/prometheus3
