@@ -24,7 +24,7 @@ type session struct {
 	number   uint64        // of the term
 	database int32         // a hash of the database's name
 	started  int64         // when the server started, in microseconds since 1970
-	token    string        // on the backend behind a pooler; see tokenSetting
+	token    string        // on the backend behind a pooler; see lockThroughPooler
 	isProven bool          // it has just held the lock behind a pooler, so it needs no probe
 	giveBack func()        // to where it came from; nil if it is used once
 
@@ -68,7 +68,7 @@ func (s *session) verify(bounded context.Context) error {
 	if s.token == "" {
 		return safesql.Ping(bounded, s.conn)
 	}
-	answer, err := s.ask(bounded, `SELECT current_setting('`+tokenSetting+`', true)`)
+	answer, err := s.ask(bounded, readToken)
 	if err == nil && answer != s.token {
 		err = errSharedSession
 	}

@@ -18,7 +18,8 @@ func TestPostgresTerminateIgnoresOtherDatabases(t *testing.T) {
 		t.Fatal(err)
 	}
 	for db, want := range map[*pgtest.DB]int{ours: 0, theirs: 1} {
-		result, err := safesql.Query(t.Context(), db.Connect(t).PgConn(), terminate(holder.PgConn().PID(), statements.row))
+		statement := terminate(holder.PgConn().PID(), statements.isLeaderLock)
+		result, err := safesql.Query(t.Context(), db.Connect(t).PgConn(), statement)
 		if err != nil || len(result.Rows) != want {
 			t.Errorf("%d backends ended, %v; want %d", len(result.Rows), err, want)
 		}
