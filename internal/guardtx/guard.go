@@ -55,13 +55,17 @@ func GuardSQL(ctx context.Context, tx *sql.Tx) error {
 // check runs the statement, or else the term's guard, and returns its answer. After an error, tx cannot commit.
 func check(ctx context.Context, statement string, tx driver) (string, error) {
 	var answer sql.NullString
-	t, err := termctx.From(ctx), context.Cause(ctx)
+	t := termctx.From(ctx)
+	err := context.Cause(ctx)
 	if t != nil && t.Guard != "" && err == nil {
-		if err = tx.query(ctx, cmp.Or(statement, t.Guard)).Scan(&answer); err == nil {
+		err = tx.query(ctx, cmp.Or(statement, t.Guard)).Scan(&answer)
+		if err == nil {
 			t.Passed.Store(true)
 		}
 	}
-	switch reason := refused(t, err); {
+
+	reason := reportRefusal(t, err)
+	switch {
 	case t == nil:
 		err = termctx.ErrNoTerm
 	case err == nil, reason != nil:
@@ -71,17 +75,19 @@ func check(ctx context.Context, statement string, tx driver) (string, error) {
 	default:
 		err = fmt.Errorf("leader: guard transaction: %w", cmp.Or(context.Cause(ctx), err))
 	}
+
 	// The server knows of no error, so a caller that ignores ours could commit.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	if tx.exists && !strings.Contains(fmt.Sprint(tx.query(ctx, `SELECT `+refusal(unguarded)).Scan(&answer)), unguarded) {
+	if tx.exists && !strings.Contains(fmt.Sprint(tx.query(ctx, failTransaction).Scan(&answer)), unguarded) {
 		_ = tx.rollback(ctx)
 	}
 	return "", err
 }
 
-// refused tells the term if err is a refusal of the server, and returns the error for the caller. Else it returns nil.
-func refused(t *termctx.Term, err error) error {
+// reportRefusal tells the term if err is a refusal of the server, and returns the error for the caller. Otherwise it
+// returns nil.
+func reportRefusal(t *termctx.Term, err error) error {
 	switch {
 	case err == nil || t == nil:
 		return nil

@@ -198,7 +198,8 @@ func (x *transaction) cleanUp(err error) error {
 	ctx, cancel := context.WithTimeout(x.ctx, x.term.Grace())
 	defer cancel()
 	_, answer := pool.Exec(ctx, x.term.Mark)
-	if refused(x.term, answer) != nil { // the next leader has ended the session
+	refusal := reportRefusal(x.term, answer)
+	if refusal != nil { // the next leader has ended the session
 		return fmt.Errorf("%w: %w", ErrLeadershipLost, err)
 	}
 	return err
