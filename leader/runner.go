@@ -1,0 +1,52 @@
+package leader
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// runner is the part of an Elector that only the goroutine of Run uses, so it needs no mutex. It outlives a call of
+// Run: a restart must forget neither the last fence, nor the pauses, nor the hooks that still hang.
+type runner struct {
+	elector *Elector // has all that other goroutines share: the term, step-downs and drains
+
+	pool       *pgxpool.Pool
+	interval   time.Duration
+	logger     *slog.Logger
+	metrics    metrics
+	statements statements
+	hooks      hooks
+
+	// Only election.go changes these.
+	state      state
+	held       *session // the lock session; nil on a standby
+	lastNumber uint64   // of the last term of this replica
+
+	// For getting the lock.
+	chooser        chooser
+	route          route
+	spare          *session  // on which a standby asks while the pool fails
+	listener       *listener // of a standby with WakeOnRelease
+	primary        string    // when the primary that answered last was started
+	reportedHolder bool      // a log line has told who has the lock
+
+	// For keeping it.
+	succession succession
+	looks      looks
+	fitness    fitness
+}
+
+func newRunner(e *Elector) *runner {
+	return &runner{
+		elector:    e,
+		pool:       e.pool,
+		interval:   e.interval,
+		logger:     e.logger,
+		metrics:    e.metrics,
+		statements: e.statements,
+		hooks:      newHooks(),
+		chooser:    chooser{pause: 12 * e.interval},
+	}
+}
