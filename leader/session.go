@@ -25,7 +25,7 @@ type session struct {
 	database int32         // a hash of the database's name
 	started  int64         // when the server started, in microseconds since 1970
 	token    string        // on the backend behind a pooler; see lockThroughPooler
-	isProven bool          // it has just held the lock behind a pooler, so it needs no probe
+	isProven bool          // its pooler has just shown that it keeps sessions, so it needs no probe
 	giveBack func()        // to where it came from; nil if it is used once
 
 	hasLeftovers bool        // transactions of earlier terms may still hold row locks
