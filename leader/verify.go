@@ -1,0 +1,57 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// verify asks the server whether the lock session is still there. If it is, verify renews the term and returns it.
+// Otherwise it returns why the lock is lost. During a stop or a step-down it returns neither.
+func (r *runner) verify(ctx, bounded context.Context) (*term, error) {
+	sent := time.Now()
+	t := r.elector.leading()
+	if t == nil { // another goroutine has ended the term since the last check
+		switch {
+		case r.elector.stopping(ctx):
+			return nil, nil
+		case r.held.isRefused.Load():
+			return nil, errTermOver
+		default:
+			return nil, r.elector.errStale()
+		}
+	}
+
+	err := r.verifyHeld(bounded, t)
+	switch {
+	case r.elector.stopping(ctx):
+		return nil, nil
+	case errors.Is(err, errSharedSession):
+		r.elector.endTerm() // before another replica can get the lock
+		r.terminateLockBackend(bounded)
+		return nil, err
+	case err != nil:
+		return nil, err
+	}
+
+	r.elector.renew(t, sent)
+	return t, nil
+}
+
+// verifyHeld asks the server on the lock connection. If there is no answer in time, it ends the term first and only
+// then gives up the connection.
+func (r *runner) verifyHeld(bounded context.Context, t *term) error {
+	cut, cancel := context.WithCancelCause(context.WithoutCancel(bounded))
+	defer cancel(nil)
+	disarm := context.AfterFunc(bounded, func() {
+		r.elector.endTermOf(t)
+		cancel(context.Cause(bounded))
+	})
+
+	err := r.held.verify(cut)
+	isInTime := disarm()
+	if err == nil && !isInTime {
+		return context.Cause(bounded)
+	}
+	return err
+}
