@@ -58,7 +58,9 @@ func (e *Elector) beginPass(isPart bool) bool {
 	if !isPart && e.isDraining() {
 		return false
 	}
-	if e.passes.Add(1); !isPart && e.isDraining() { // a drain that began just now may have missed the count
+
+	e.passes.Add(1)
+	if !isPart && e.isDraining() { // a drain that began just now may have missed the count
 		e.passes.Add(-1)
 		return false
 	}

@@ -10,8 +10,8 @@ import (
 // check at least every two. After four, the server releases the lock of a silent session; see orphanBoundMillis.
 const staleIntervals = 3
 
-// leading returns the current term. If that is stale, leading ends it and returns nil.
-func (e *Elector) leading() *term {
+// confirmTerm returns the current term, or nil on a standby. If the term is stale, confirmTerm ends it and returns nil.
+func (e *Elector) confirmTerm() *term {
 	t := e.current.Load()
 	if t == nil || !e.isStale(*t.checked.Load()) {
 		return t
