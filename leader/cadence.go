@@ -16,10 +16,12 @@ func (r *runner) nextCheck(due time.Time) time.Time {
 	if r.state.isBeforeTerm() {
 		return now.Add(r.succession.pause)
 	}
+
 	next := due.Add(r.interval)
 	if r.state == stateStandby && r.route.behindPooler {
 		next = due.Add(r.interval / 2)
 	}
+
 	switch {
 	case now.Before(due):
 		return due
@@ -45,6 +47,7 @@ func (r *runner) listen(ctx context.Context, due time.Time) (released bool, err 
 	wake, interrupt := context.WithDeadline(ctx, due)
 	defer interrupt()
 	r.elector.setInterrupt(interrupt)
+
 	switch {
 	case r.state != stateStandby:
 		return false, r.held.awaitEnd(wake)

@@ -42,9 +42,11 @@ type chooser struct {
 
 // first begins a check. A busy pool that has become empty may have been closed, and then the replica must not lead.
 func (c *chooser) first(now time.Time, poolIsEmpty bool) source {
-	if c.spareTries = 0; c.trouble == poolIsBusy && poolIsEmpty {
+	c.spareTries = 0
+	if c.trouble == poolIsBusy && poolIsEmpty {
 		c.avoidUntil = time.Time{}
 	}
+
 	if c.avoidsPool(now) {
 		return fromSpare
 	}
@@ -55,33 +57,41 @@ func (c *chooser) avoidsPool(now time.Time) bool { return now.Before(c.avoidUnti
 
 // next returns what follows an attempt within the same check.
 func (c *chooser) next(now time.Time, last source, r result) (_ source, resetPool bool) {
-	isAnswer := r == gotLock || r == lockIsTaken
 	switch last {
 	case fromPool:
 		return c.afterPool(now, r), false
 	case fromSpare:
 		return c.afterSpare(r), r == gotLock && c.hasHung // the work needs connections that do not hang
 	default:
-		// The pool's other connections lead to the hot standby server too. But an address can lead to the primary and to
-		// such servers in turn, for good.
-		if resetPool = c.trouble == inRecovery && isAnswer && (r == gotLock || now.After(c.nextReset)); resetPool {
-			c.nextReset = now.Add(c.pause)
-		}
-		return nowhere, resetPool
+		return nowhere, c.afterNew(now, r)
 	}
+}
+
+// afterNew returns whether to reset the pool. If one of its connections led to a hot standby server, the others do too.
+// But an address can lead to the primary and to such servers in turn, permanently, so resets need a pause.
+func (c *chooser) afterNew(now time.Time, r result) (resetPool bool) {
+	resetPool = c.trouble == inRecovery && (r == gotLock || r == lockIsTaken && now.After(c.nextReset))
+	if resetPool {
+		c.nextReset = now.Add(c.pause)
+	}
+	return resetPool
 }
 
 func (c *chooser) afterPool(now time.Time, r result) source {
 	switch {
 	case r == gotLock || r == lockIsTaken:
-		c.avoidUntil, c.hasHung = time.Time{}, false
+		c.avoidUntil = time.Time{}
+		c.hasHung = false
 		return nowhere
 	case c.spareTries > 0 || r == otherFailure: // a new connection would fail too
 		return nowhere
 	}
-	switch c.trouble = r; r {
+
+	c.trouble = r
+	switch r {
 	case timedOut:
-		c.avoidUntil, c.hasHung = now.Add(c.pause), true
+		c.avoidUntil = now.Add(c.pause)
+		c.hasHung = true
 		return nowhere
 	case poolIsBusy:
 		c.avoidUntil = now.Add(c.pause)
@@ -95,7 +105,8 @@ func (c *chooser) afterPool(now time.Time, r result) source {
 }
 
 func (c *chooser) afterSpare(r result) source {
-	switch c.spareTries++; {
+	c.spareTries++
+	switch {
 	case r == gotLock || r == lockIsTaken:
 		return nowhere
 	case r == sessionEnded && c.spareTries == 1:
@@ -110,5 +121,7 @@ func (c *chooser) afterSpare(r result) source {
 
 // preferSpare makes the next checks use a connection that the elector has kept.
 func (c *chooser) preferSpare(now time.Time) {
-	c.trouble, c.hasHung, c.avoidUntil = otherFailure, false, now.Add(c.pause)
+	c.trouble = otherFailure
+	c.hasHung = false
+	c.avoidUntil = now.Add(c.pause)
 }

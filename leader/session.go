@@ -127,14 +127,17 @@ func oneValue(result *pgconn.Result, err error) (string, error) {
 func receive(wake context.Context, conn *pgconn.PgConn, read func() error) error {
 	socket := conn.Conn()
 	interrupted := make(chan struct{})
-	uninterrupted := context.AfterFunc(wake, func() {
+	disarm := context.AfterFunc(wake, func() {
 		defer close(interrupted)
 		_ = socket.SetReadDeadline(time.Unix(1, 0))
 	})
+
 	err := read()
-	if !uninterrupted() {
+	isInTime := disarm()
+	if !isInTime {
 		<-interrupted
 	}
+
 	if err != nil && conn.IsClosed() { // pgx closes on every error but a timeout
 		return err
 	}
