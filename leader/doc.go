@@ -1,26 +1,30 @@
-// Package leader elects one leader among the replicas of a service, by a PostgreSQL advisory lock.
+// Package leader elects one leader among the replicas of a service, using a PostgreSQL advisory lock. The replica whose
+// database session holds the lock leads, and all others are standbys.
 //
-// Most services use it through package background, which also runs their loops and scheduled jobs.
+// Every replica creates one [Elector] with [New], and calls [Elector.Run]:
 //
-// Every replica runs one [Elector]. The replica whose database session holds the lock leads. All others are standbys
-// and ask for the lock once per [Config.CheckInterval]:
+//	elector, err := leader.New(leader.Config{Pool: pool, Registerer: prometheus.DefaultRegisterer})
+//	if err != nil {
+//		return err
+//	}
+//	go elector.Run(ctx)
 //
-//	             lock granted, and no earlier
-//	             term can still commit
-//	┌─────────┐ ──────────────────────────────> ┌────────┐
-//	│ standby │                                 │ leader │
-//	└─────────┘ <────────────────────────────── └────────┘
-//	     │        session ended, check failed,       │
-//	     │        no good check for 3 intervals,     │
-//	     │        a pool that cannot work,           │
-//	     │        or StepDown                        │
-//	     │                                           │
-//	     │ Run's ctx ends      Run's ctx ends: end the term,
-//	     v                     unlock, close the connection
-//	 Run returns nil <───────────────────────────────┘
+//	// Whenever work is due. On a standby, Do returns false and does not call the function.
+//	ran, err := elector.Do(ctx, func(term context.Context) error {
+//		return sendReminders(term)
+//	})
 //
-// The time in which a replica leads is its term. [Elector.Do] runs one unit of work if the replica leads, and
-// [Elector.Wait] blocks until it leads. Both provide a context that ends with the term.
+// The time in which a replica leads is its term.
+//
+//   - [Elector.Run] takes part in the election until its context ends. Once per [Config.CheckInterval], a standby tries
+//     the lock and the leader verifies it. Wait for Run to return before you exit, so that it can release the lock.
+//   - [Elector.Do] runs one unit of work if the replica leads, with a context that ends with the term.
+//   - [Elector.Term] returns such a context for work that sets its own pace. [Elector.Wait] blocks until there is one.
+//   - [Elector.IsLeader] reports whether the replica leads, without a query.
+//   - The plexsphere_background_leader gauge is 1 on the leader and 0 on a standby. [Config.Registerer] receives it.
+//
+// All methods are safe for concurrent use, but only one Run may be active. Most services use this package through
+// package background, which also runs their loops and scheduled jobs.
 //
 // # What is guaranteed
 //
@@ -33,23 +37,10 @@
 // work that ignores its context for longer. Make all work without the guard safe in that case: use conditional updates
 // or idempotency keys, or compare [Elector.Fence].
 //
-// A leader that stops cleanly ends its term before it releases the lock.
+// A term ends when the lock session ends or a check fails, after three CheckIntervals without a good check, if the pool
+// cannot work, and on [Elector.StepDown]. A leader that stops cleanly ends its term before it releases the lock.
 //
 // A connection pooler in transaction mode cannot carry a session lock. Behind one, no replica leads.
 //
-// docs/leader.md has all guarantees and the times of a takeover. docs/maintainers/rules.md has the exact rules.
-//
-// # Invariants
-//
-//   - I1: A replica leads only while it holds a connection whose session was granted the lock.
-//   - I2: A term ends in one order: IsLeader returns false, the gauge is 0, the contexts of the term end.
-//   - I3: The term ends before the unlock is sent and before the connection closes.
-//   - I4: A connection that asked for the lock returns to the pool only if the server refused the lock.
-//   - I5: Every statement and every wait for a connection has a deadline.
-//   - I6: A term ends at the latest 3 CheckIntervals after its last good check. It never resumes.
-//
-// # Concurrency
-//
-// All methods are safe for concurrent use, but only one [Elector.Run] may be active. Run alone uses the lock
-// connection.
+// docs/leader.md has all guarantees and the times of a takeover. To read the source, start at election.go.
 package leader

@@ -21,7 +21,7 @@ type runner struct {
 
 	// Only election.go changes these.
 	state      state
-	held       *session // the lock session; nil on a standby
+	held       *session // the lock session, which only Run uses; nil on a standby
 	lastNumber uint64   // of the last term of this replica
 
 	// For getting the lock.
