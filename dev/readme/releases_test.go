@@ -10,7 +10,10 @@ import (
 	"testing"
 )
 
-const releasesPage = "docs/support.md"
+const (
+	releasesPage = "docs/support.md"
+	upgradePage  = "docs/upgrade.md"
+)
 
 // releases returns the commit or the tag of each release in the table of releases, beginning with release 1.
 func releases(t *testing.T, texts map[string]string) (commits []string) {
@@ -59,18 +62,21 @@ func TestManualCallsReleasesByTheirNumbers(t *testing.T) {
 	}
 }
 
-// The steps from the two newest releases are on the upgrade page, and all others on the page for older releases. A
-// release gets its section with the first change that needs one.
-func TestUpgradePageHasOnlyTheTwoNewestReleases(t *testing.T) {
+// A release needs a section on the upgrade page if the part of the changelog that follows it has a [CHANGE].
+func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
 	texts := documents(t)
-	newest := len(releases(t, texts))
-	for number := 1; number <= newest; number++ {
-		right, wrong := "docs/upgrade-older.md", "docs/upgrade.md"
-		if number >= newest-1 {
-			right, wrong = wrong, right
-		}
-		if strings.Contains(texts[wrong], "\n## If you come from release "+strconv.Itoa(number)+"\n") {
-			t.Errorf("move the section for release %d from %s to %s", number, wrong, right)
+
+	// Oldest first, so parts[n] lists what has changed since release n.
+	parts := strings.Split(texts["CHANGELOG.md"], "\n## ")[1:]
+	slices.Reverse(parts)
+	if want := len(releases(t, texts)); len(parts) < want {
+		t.Fatalf("CHANGELOG.md has %d parts for %d releases", len(parts), want)
+	}
+
+	for number := 1; number < len(parts); number++ {
+		heading := "## If you come from release " + strconv.Itoa(number)
+		if strings.Contains(parts[number], "[CHANGE]") && !strings.Contains(texts[upgradePage], "\n"+heading+"\n") {
+			t.Errorf("%s has no section %q, but the changelog has a [CHANGE] after that release", upgradePage, heading)
 		}
 	}
 }
@@ -82,20 +88,27 @@ func TestReleasedAnchorsLeadToTheirText(t *testing.T) {
 		t.Helper()
 		_, rest, _ := strings.Cut(texts[document], `<a id="`+anchor+`"></a>`)
 		next, _, _ := strings.Cut(strings.TrimSpace(rest), "\n")
-		if !anchors(next)[target] && !slices.Contains(links(next), "upgrade-older.md#"+target) {
+		isLinked := slices.Contains(links(next), "upgrade.md#"+target) && anchors(texts[upgradePage])[target]
+		if !anchors(next)[target] && !isLinked {
 			t.Errorf("%s#%s does not lead to #%s", document, anchor, target)
 		}
 	}
+
 	for i, commit := range releases(t, texts)[:6] { // later releases have never been called by their commits
 		release := "release-" + strconv.Itoa(i+1)
 		leads("CHANGELOG.md", "commit-"+commit, release)
-		leads("docs/upgrade.md", "if-you-come-from-"+commit, "if-you-come-from-"+release)
+		leads(upgradePage, "if-you-come-from-"+commit, "if-you-come-from-"+release)
 	}
+	leads(upgradePage, "if-you-come-from-an-older-release", "if-you-come-from-a23ae78")
+	leads(upgradePage, "grafana", "alerts-and-grafana")
+
 	for _, anchor := range []string{
+		"if-you-come-from-release-5", "if-you-come-from-release-4", "if-you-come-from-release-3",
+		"if-you-come-from-release-2", "if-you-come-from-release-1", "roll-back",
 		"the-exporter", "the-helm-chart", "the-alerts", "the-libraries", "your-own-alerts-on-a-free-lock",
 		"a-holder-that-the-exporter-cannot-verify", "the-exporters-configuration", "the-chart", "alerts-and-grafana",
 		"transactions-and-pools", "the-exporter-and-its-commands", "alerts-and-the-plugin", "go-code",
 	} {
-		leads("docs/upgrade.md", anchor, anchor)
+		leads("docs/upgrade-older.md", anchor, anchor)
 	}
 }
