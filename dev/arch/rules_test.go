@@ -1,7 +1,6 @@
 package arch_test
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,34 +11,35 @@ import (
 // root is the folder of the module.
 const root = "../.."
 
-// idsOf returns the ids of the rules and cases in the documents. Each one begins a list item: "- **R1 Cadence.** …" or
-// "- **L1** …". A document "file#Heading" is one section of the file.
-func idsOf(t *testing.T, documents ...string) map[string]bool {
+// idsOf returns the ids of the rules under a heading of the numbered rules, or of all rules if the heading is empty.
+// Each one begins a list item: "- **R1 Cadence.** …".
+func idsOf(t *testing.T, heading string) map[string]bool {
 	t.Helper()
-	ids := make(map[string]bool)
-	for _, document := range documents {
-		file, heading, isSection := strings.Cut(document, "#")
-		content, err := os.ReadFile(filepath.Join(root, file))
-		if err != nil {
-			t.Fatal(err)
-		}
-		text := string(content)
-		if isSection {
-			_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
-			text, _, _ = strings.Cut(text, "\n## ")
-		}
-		for _, match := range regexp.MustCompile(`(?m)^- \*\*([A-Z]\d+)[ *]`).FindAllStringSubmatch(text, -1) {
-			if ids[match[1]] {
-				t.Errorf("%s states %s twice", document, match[1])
-			}
-			ids[match[1]] = true
-		}
+	const document = "docs/maintainers/rules.md"
+	content, err := os.ReadFile(filepath.Join(root, document))
+	if err != nil {
+		t.Fatal(err)
 	}
+
+	text := string(content)
+	if heading != "" {
+		_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
+		text, _, _ = strings.Cut(text, "\n## ")
+	}
+
+	ids := make(map[string]bool)
+	for _, match := range regexp.MustCompile(`(?m)^- \*\*([A-Z]\d+)[ *]`).FindAllStringSubmatch(text, -1) {
+		if ids[match[1]] {
+			t.Errorf("%s states %s twice", document, match[1])
+		}
+		ids[match[1]] = true
+	}
+
 	return ids
 }
 
 // citations returns for each id of those letters the test files under the folders that cite it, in the comment that
-// begins a test: "// R2, L9: what it shows".
+// begins a test: "// R2, R9: what it shows".
 func citations(t *testing.T, letters string, folders ...string) map[string][]string {
 	t.Helper()
 	cited := make(map[string][]string)
@@ -72,37 +72,27 @@ func citations(t *testing.T, letters string, folders ...string) map[string][]str
 	return cited
 }
 
-func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
-	const rules = "docs/maintainers/rules.md#Rules of "
-	for _, contract := range []struct {
-		documents []string
-		letters   string
-		folders   []string
-		some      []string // ids that they state
+func TestEveryRuleHasATest(t *testing.T) {
+	runLoops := []string{"worker", "loop", "background", "cmd/plexsphere-demo", "internal/demo"}
+	for _, section := range []struct {
+		heading string
+		letter  string
+		folders []string
 	}{
-		{
-			[]string{rules + "the elector", "docs/maintainers/README.md#Cases of the elector"},
-			"RL",
-			[]string{"leader"},
-			[]string{"R1", "L1"},
-		},
-		{[]string{rules + "scheduled jobs"}, "S", []string{"schedule", "internal/calendar"}, []string{"S1"}},
-		{
-			[]string{rules + "workers", rules + "loops", "docs/maintainers/README.md#Cases of loops"},
-			"WTL",
-			[]string{"worker", "loop", "background", "cmd/plexsphere-demo", "internal/demo"},
-			[]string{"W1", "T1", "L17"},
-		},
+		{"Rules of the elector", "R", []string{"leader"}},
+		{"Rules of workers", "W", runLoops},
+		{"Rules of loops", "T", runLoops},
+		{"Rules of scheduled jobs", "S", []string{"schedule", "internal/calendar"}},
 	} {
-		ids, cited := idsOf(t, contract.documents...), citations(t, contract.letters, contract.folders...)
-		for _, id := range contract.some {
-			if !ids[id] {
-				t.Fatalf("%v state no %s that this test can read", contract.documents, id)
-			}
+		ids := idsOf(t, section.heading)
+		if !ids[section.letter+"1"] {
+			t.Fatalf("%q states no %s1 that this test can read", section.heading, section.letter)
 		}
+
+		cited := citations(t, section.letter, section.folders...)
 		for id := range ids {
 			if len(cited[id]) == 0 {
-				t.Errorf("no test under %q cites %s of %v", contract.folders, id, contract.documents)
+				t.Errorf("no test under %q cites %s of %q", section.folders, id, section.heading)
 			}
 		}
 	}
@@ -110,13 +100,12 @@ func TestEveryRuleAndCaseOfAContractHasATest(t *testing.T) {
 
 // The letter I is for the invariants in each package's own comment.
 func TestEveryCitedRuleExistsAndConcernsItsTest(t *testing.T) {
-	ids := idsOf(t, "docs/maintainers/rules.md", "docs/maintainers/README.md#Cases of the elector")
-	maps.Copy(ids, idsOf(t, "docs/maintainers/README.md#Cases of loops"))
+	ids := idsOf(t, "")
 	runsLoops := regexp.MustCompile(`^` + root + `/(loop|background|schedule|internal/(catch|demo))/`)
 	for id, files := range citations(t, "ABCDEFGHJKLMNOPQRSTUVWXYZ", ".") {
 		for _, file := range files {
 			if !ids[id] {
-				t.Errorf("%s cites %s, which no document states", file, id)
+				t.Errorf("%s cites %s, which is not a rule", file, id)
 			} else if id[0] == 'T' && !runsLoops.MatchString(file) {
 				t.Errorf("%s cites %s, which is a rule of loops", file, id)
 			}
