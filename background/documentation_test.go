@@ -20,7 +20,7 @@ import (
 	"github.com/plexsphere/leader-exporter/worker"
 )
 
-// L35: The manual lists the metrics that the libraries register, with their help texts. "make generate" writes it.
+// R16: The manual lists the metrics that the libraries register, with their help texts. "make generate" writes it.
 func TestDocumentationHasEachMetricOfTheLibraries(t *testing.T) {
 	pool, err := pgxpool.New(t.Context(), "") // never connects
 	if err != nil {

@@ -167,7 +167,7 @@ func (s *processElection) stopServer(f injection) (heal func()) {
 	}
 }
 
-// R8, R9, R10, R20, R21, R22, R23, R24, L11: An election of five processes keeps its guarantees while random faults hit
+// R8, R9, R10, R20, R21, R22, R23, R24: An election of five processes keeps its guarantees while random faults hit
 // them. Afterwards the job succeeds again, also if a machine then fails for good inside its transaction.
 func TestChaosReal(t *testing.T) {
 	seconds := numberFromEnv(t, "LEADER_CHAOS_SECONDS", 20)

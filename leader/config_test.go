@@ -66,7 +66,7 @@ func TestLockStatementSetsIdleSessionTimeout(t *testing.T) {
 	}
 }
 
-// R16, L14, L35: The gauge is 0 from New on, and 1 during a term. With two replicas, the sum is 1.
+// R16: The gauge is 0 from New on, and 1 during a term. With two replicas, the sum is 1.
 func TestGaugeFollowsTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		a := newReplica(t, server.Client("a").Pool(t), interval)
@@ -86,7 +86,7 @@ func TestGaugeFollowsTerm(t *testing.T) {
 	})
 }
 
-// R16, L34: Electors on one registry share the gauge. New returns an error if another metric has its name.
+// R16: Electors on one registry share the gauge. New returns an error if another metric has its name.
 func TestElectorsShareGauge(t *testing.T) {
 	const name, help = "plexsphere_background_leader",
 		"1 while this replica leads the background work of its deployment, else 0."

@@ -40,7 +40,7 @@ func TestRunChecksAtOnceAndEveryInterval(t *testing.T) {
 	})
 }
 
-// R2, L9, L38: A standby asks for the lock once every interval. It returns its connection unchanged.
+// R2, R43: A standby asks for the lock once every interval. It returns its connection unchanged.
 func TestStandbyReturnsConnectionUnchanged(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		newReplica(t, server.Client("a").Pool(t), interval).run(t)
@@ -67,7 +67,7 @@ func TestStandbyReturnsConnectionUnchanged(t *testing.T) {
 	})
 }
 
-// L38: When a leader stops, one of twenty standbys takes over. Each of them asks for the lock only once.
+// R43: When a leader stops, one of twenty standbys takes over. Each of them asks for the lock only once.
 func TestOneOfManyStandbysTakesOver(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		first := newReplica(t, server.Client("first").Pool(t), interval).run(t)
@@ -95,7 +95,7 @@ func TestOneOfManyStandbysTakesOver(t *testing.T) {
 	})
 }
 
-// R5, R16, L10: While the server is down, each check logs one warning and counts one failed attempt. The replica
+// R5, R16: While the server is down, each check logs one warning and counts one failed attempt. The replica
 // leads soon after the server starts.
 func TestRunContinuesWhileServerIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
@@ -122,7 +122,7 @@ func TestRunContinuesWhileServerIsDown(t *testing.T) {
 	})
 }
 
-// R6, L20: While its network drops everything, each check of a standby times out. Two intervals after the network is
+// R6: While its network drops everything, each check of a standby times out. Two intervals after the network is
 // back, the standby can lead.
 func TestStandbyChecksTimeOutWithoutNetwork(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
@@ -144,7 +144,7 @@ func TestStandbyChecksTimeOutWithoutNetwork(t *testing.T) {
 	})
 }
 
-// R7, L6: If the answer to the lock statement is late, the lock is released. This holds for both context watchers.
+// R7: If the answer to the lock statement is late, the lock is released. This holds for both context watchers.
 func TestLateAnswerToLockStatementReleasesLock(t *testing.T) {
 	for name, configure := range contextWatchers() {
 		t.Run(name, func(t *testing.T) {
@@ -234,7 +234,7 @@ func TestTermEndsWhenServerEndsSession(t *testing.T) {
 	})
 }
 
-// R8, R9, L11: A leader that is cut off stops leading within two intervals. The server releases its lock within four,
+// R8, R9: A leader that is cut off stops leading within two intervals. The server releases its lock within four,
 // and another replica leads within five.
 func TestPartitionedLeaderIsReplacedWithinFiveIntervals(t *testing.T) {
 	for name, configure := range contextWatchers() {
@@ -292,7 +292,7 @@ func TestStandbyReconnectsAfterServerRestart(t *testing.T) {
 	})
 }
 
-// R3, L28: No replica leads if the lock functions return true but lock nothing.
+// R3: No replica leads if the lock functions return true but lock nothing.
 func TestReplicaDoesNotLeadIfLocksDoNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		server.SetLocksNoop(true)
@@ -399,7 +399,7 @@ func TestServer14IsAccepted(t *testing.T) {
 	})
 }
 
-// L21: 200 lost terms leave no goroutine behind. If one were left, the bubble would fail the test.
+// R42: 200 lost terms leave no goroutine behind. If one were left, the bubble would fail the test.
 func TestLostTermsLeaveNothingBehind(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		r := newReplica(t, server.Client("a").Pool(t), interval).run(t)

@@ -13,7 +13,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// R5, R6, L20: While its network drops everything, a standby logs one warning per interval. Its checks reach the server
+// R5, R6: While its network drops everything, a standby logs one warning per interval. Its checks reach the server
 // again within two intervals after the network is back. An abandoned ping does not prevent this, even if it occupies
 // the only place in the pool.
 func TestFaultStandbyRecoversAfterNetworkFailure(t *testing.T) {

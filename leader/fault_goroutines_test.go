@@ -38,7 +38,7 @@ func goroutines(t *testing.T, label string) (count int, stacks string) {
 	return count, found.String()
 }
 
-// R7, R8, R13, L21: After 200 lost terms, 100,000 contexts and a cut network, no goroutine of the elector is left. pgx
+// R7, R8, R13, R42: After 200 lost terms, 100,000 contexts and a cut network, no goroutine of the elector is left. pgx
 // may take 15 s to close a connection.
 func TestFaultsLeaveNoGoroutines(t *testing.T) {
 	t.Parallel()

@@ -62,7 +62,7 @@ func awaitVerified(t *testing.T, admin *pgx.Conn, pid uint32, n int) {
 	})
 }
 
-// R6, R10, L2: If Run's context ends during a slow check of the leader, Run waits for the answer and then unlocks. It
+// R6, R10: If Run's context ends during a slow check of the leader, Run waits for the answer and then unlocks. It
 // sends no cancel request.
 func TestFaultStopDuringSlowCheckUnlocks(t *testing.T) {
 	t.Parallel()
@@ -116,7 +116,7 @@ func stopDuringASlowCheck(t *testing.T, db *pgtest.DB, admin *pgx.Conn) bool {
 	return took > delay || t.Failed() // the answer to the unlock is delayed by the same time
 }
 
-// R6, R7, L6: If the answer to the lock statement comes after the deadline, the session no longer holds the lock, and
+// R6, R7: If the answer to the lock statement comes after the deadline, the session no longer holds the lock, and
 // another replica leads. This holds for both context watchers.
 func TestFaultLateGrantReleasesLock(t *testing.T) {
 	t.Parallel()

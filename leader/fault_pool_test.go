@@ -42,7 +42,7 @@ func TestFaultPoolOfLeaderIsExhausted(t *testing.T) {
 	awaitLeader(t, r)
 }
 
-// R4, R5, R8, L7: A closed pool does not affect a leader. If it loses the lock, each check logs a warning, and another
+// R4, R5, R8: A closed pool does not affect a leader. If it loses the lock, each check logs a warning, and another
 // replica leads. Run continues until its context ends.
 func TestFaultPoolOfLeaderIsClosed(t *testing.T) {
 	t.Parallel()

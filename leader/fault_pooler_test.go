@@ -27,7 +27,7 @@ func awaitChecks(t *testing.T, r *replica, n int64) {
 	})
 }
 
-// R25, L26: No replica leads behind PgBouncer in transaction or statement mode. No replica takes the lock, and each
+// R25: No replica leads behind PgBouncer in transaction or statement mode. No replica takes the lock, and each
 // check logs a warning that names the pooler.
 func TestFaultPoolerInTransactionMode(t *testing.T) {
 	t.Parallel()

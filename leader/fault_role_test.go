@@ -96,7 +96,7 @@ func awaitPermissionErrors(t *testing.T, admin *pgx.Conn, r *replica, function s
 	}
 }
 
-// R1, R2, R5, R9, R22, L43: The election works although the role has short timeouts or read-only transactions.
+// R1, R2, R5, R7, R9, R22: The election works although the role has short timeouts or read-only transactions.
 func TestFaultRoleHasUnusualSettings(t *testing.T) {
 	t.Parallel()
 	for name, settings := range map[string][]string{

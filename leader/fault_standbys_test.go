@@ -44,7 +44,7 @@ func awaitLockAttempts(t *testing.T, replicas []*replica, n int64) {
 	})
 }
 
-// R1, R2, R10, L38: When a leader stops, one of twenty standbys leads within an interval. At no time do two replicas
+// R1, R2, R10, R43: When a leader stops, one of twenty standbys leads within an interval. At no time do two replicas
 // lead. The standbys ask for the lock at most twice per interval, because a late check is followed by the next one at
 // once.
 func TestFaultOneOfManyStandbysTakesOver(t *testing.T) {

@@ -67,7 +67,7 @@ func TestStandbyBehindSessionPoolerTakesOverWithinOneInterval(t *testing.T) {
 	}
 }
 
-// R25, L26: Behind a pooler in transaction mode, no replica leads or takes a lock. Each check logs a warning that names
+// R25: Behind a pooler in transaction mode, no replica leads or takes a lock. Each check logs a warning that names
 // the pooler.
 func TestReplicaDoesNotLeadBehindTransactionPooler(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
@@ -85,7 +85,7 @@ func TestReplicaDoesNotLeadBehindTransactionPooler(t *testing.T) {
 	})
 }
 
-// R25, L26: If the pooler changes to transaction mode, two replicas never lead at once.
+// R25: If the pooler changes to transaction mode, two replicas never lead at once.
 func TestPoolerModeChangeNeverCausesTwoLeaders(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		server.SetPooler(leadertest.SessionPooler)

@@ -89,7 +89,7 @@ func terminate(t *testing.T, admin *pgx.Conn, pid uint32) {
 	}
 }
 
-// R10, L1: When Run returns after a clean stop, the lock is free. The backend ends soon after.
+// R10: When Run returns after a clean stop, the lock is free. The backend ends soon after.
 func TestPostgresCleanStopReleasesLock(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -110,7 +110,7 @@ func TestPostgresCleanStopReleasesLock(t *testing.T) {
 	})
 }
 
-// R4, L4: Lifetimes, health checks and resets of the pool do not affect the lock connection.
+// R4: Lifetimes, health checks and resets of the pool do not affect the lock connection.
 func TestPostgresPoolDoesNotCloseLockConnection(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -137,7 +137,7 @@ func TestPostgresPoolDoesNotCloseLockConnection(t *testing.T) {
 	}
 }
 
-// R7, R8, L7: Fifty lost terms leave no connection behind in the pool. A leader does not prevent its pool from closing.
+// R4, R7, R8: Fifty lost terms leave no connection behind in the pool. A leader does not prevent its pool from closing.
 func TestPostgresLostTermsKeepPoolUsable(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -170,7 +170,7 @@ func TestPostgresLostTermsKeepPoolUsable(t *testing.T) {
 	r.requireLeader(t)
 }
 
-// R2, L9, L23, L24: A standby's checks do not change its pooled session. The lock connection does not return to the
+// R2, R9, R10: A standby's checks do not change its pooled session. The lock connection does not return to the
 // pool.
 func TestPostgresStandbyReturnsSessionUnchanged(t *testing.T) {
 	t.Parallel()
@@ -208,7 +208,7 @@ func TestPostgresStandbyReturnsSessionUnchanged(t *testing.T) {
 	}
 }
 
-// R5, L10: An elector that starts before its server leads soon after the server starts.
+// R5: An elector that starts before its server leads soon after the server starts.
 func TestPostgresElectorStartsBeforeServer(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Cluster(t, pgserver.Options{})
@@ -227,7 +227,7 @@ func TestPostgresElectorStartsBeforeServer(t *testing.T) {
 	awaitLeader(t, r)
 }
 
-// R8, L41: If the server stops, the term ends. After the restart, exactly one replica leads.
+// R8, R44: If the server stops, the term ends. After the restart, exactly one replica leads.
 func TestPostgresOneReplicaLeadsAfterServerRestart(t *testing.T) {
 	t.Parallel()
 	for name, mode := range map[string]pgserver.Mode{"fast": pgserver.Fast, "immediate": pgserver.Immediate} {
@@ -262,7 +262,7 @@ func TestPostgresOneReplicaLeadsAfterServerRestart(t *testing.T) {
 	}
 }
 
-// R7, L43: If each statement of the role times out, no session keeps the lock.
+// R7: If each statement of the role times out, no session keeps the lock.
 func TestPostgresStatementTimeoutReleasesLock(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)

@@ -39,7 +39,7 @@ func startProcess(t *testing.T, dsn string) *child.Child {
 	return process
 }
 
-// R9, L11: If a leader's process is paused with SIGSTOP, the server ends its session, and another replica leads. When
+// R9: If a leader's process is paused with SIGSTOP, the server ends its session, and another replica leads. When
 // the process continues, it is a standby.
 func TestPostgresPausedLeaderProcessIsReplaced(t *testing.T) {
 	t.Parallel()

@@ -21,7 +21,7 @@ import (
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
-// R10, L1: A clean stop releases the lock and logs this. Another replica leads within one interval.
+// R10: A clean stop releases the lock and logs this. Another replica leads within one interval.
 func TestCleanStopHandsOverWithinOneInterval(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		a := newReplica(t, server.Client("a").Pool(t), interval).run(t)
@@ -47,7 +47,7 @@ func TestCleanStopHandsOverWithinOneInterval(t *testing.T) {
 	})
 }
 
-// R10, L13: The term ends before the unlock is sent.
+// R10: The term ends before the unlock is sent.
 func TestTermEndsBeforeUnlock(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		var a *replica
@@ -78,7 +78,7 @@ func TestTermEndsBeforeUnlock(t *testing.T) {
 	})
 }
 
-// R6, L2: If Run's context ends during a check, Run waits for the answer and then unlocks.
+// R6, R10: If Run's context ends during a check, Run waits for the answer and then unlocks.
 func TestStopDuringCheckUnlocks(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		host := server.Client("a")
@@ -140,7 +140,7 @@ func TestRunReturnsIfServerDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// R10, L16, L18: A standby that stops logs nothing and sends no unlock.
+// R10: A standby that stops logs nothing and sends no unlock.
 func TestStoppedStandbyLogsNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		newReplica(t, server.Client("a").Pool(t), interval).run(t)
@@ -216,7 +216,7 @@ func (p hookLogger) Handle(ctx context.Context, r slog.Record) error {
 	return err
 }
 
-// R11, R12, L14: If a panic or runtime.Goexit ends Run, the term ends and the session closes. Run can be called again.
+// R11, R12, R16: If a panic or runtime.Goexit ends Run, the term ends and the session closes. Run can be called again.
 func TestPanicReleasesLock(t *testing.T) {
 	for name, unwind := range map[string]func(){
 		"panic":          func() { panic("boom") },

@@ -173,7 +173,7 @@ func TestNestedDoReturnsFalse(t *testing.T) {
 	})
 }
 
-// R13, L21: After 100,000 cancelled contexts, nothing is left in the bubble.
+// R13, R42: After 100,000 cancelled contexts, nothing is left in the bubble.
 func TestCancelledContextsLeaveNothingBehind(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		r := newReplica(t, server.Client("a").Pool(t), interval).run(t)

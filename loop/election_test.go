@@ -115,7 +115,7 @@ func (r *replica) requireReady(t *testing.T) {
 	}
 }
 
-// L16, L31: A standby runs no loop and logs nothing. Its probes pass, and it stops without a log line.
+// T21: A standby runs no loop and logs nothing. Its probes pass, and it stops without a log line.
 func TestStandbyRunsNoLoops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := leadertest.NewServer(t)
@@ -144,7 +144,7 @@ func TestStandbyRunsNoLoops(t *testing.T) {
 	})
 }
 
-// L17, L33: In each of three terms, every tick runs a pass on the leader, and the self-paced loop is called once.
+// T1, T2, T9: In each of three terms, every tick runs a pass on the leader, and the self-paced loop is called once.
 func TestLoopsFollowTheElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := leadertest.NewServer(t)
@@ -177,7 +177,7 @@ func TestLoopsFollowTheElection(t *testing.T) {
 	})
 }
 
-// W4, L37: An exhausted worker can make its replica step down. Another replica takes over within one check interval.
+// W4: An exhausted worker can make its replica step down. Another replica takes over within one check interval.
 func TestExhaustedWorkerHandsOverLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := leadertest.NewServer(t)
@@ -214,7 +214,7 @@ func TestExhaustedWorkerHandsOverLeadership(t *testing.T) {
 	})
 }
 
-// L35: Promlint finds no problems in the metrics of the elector, the loops and the workers.
+// R16: Promlint finds no problems in the metrics of the elector, the loops and the workers.
 func TestMetricsAreWellFormed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, leadertest.NewServer(t), "a")

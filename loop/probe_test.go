@@ -14,7 +14,7 @@ import (
 	"github.com/plexsphere/leader-exporter/loop"
 )
 
-// T8, L31: Ready follows the result of the last pass.
+// T8, T21: Ready follows the result of the last pass.
 func TestReadyFollowsTheReadinessTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig()

@@ -15,7 +15,7 @@ import (
 	"github.com/plexsphere/leader-exporter/loop"
 )
 
-// T1, L33: While the replica leads, each tick runs a pass with a context of the term. On a standby, ticks do nothing.
+// T1, T2: While the replica leads, each tick runs a pass with a context of the term. On a standby, ticks do nothing.
 func TestTickerRunsPassesOnlyWhileLeading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig()
@@ -172,7 +172,7 @@ func TestFailedTickLogsWarning(t *testing.T) {
 	})
 }
 
-// T6, L29: A pass that panics or calls runtime.Goexit is a failed tick. It is logged, and the loop continues.
+// T6: A pass that panics or calls runtime.Goexit is a failed tick. It is logged, and the loop continues.
 func TestPanicIsAFailedTick(t *testing.T) {
 	for name, tc := range map[string]struct {
 		unwind func()

@@ -14,7 +14,7 @@ import (
 	"github.com/plexsphere/leader-exporter/loop"
 )
 
-// T9, L17: The function is called once per term, never on a standby and never twice at once. Its context ends with the
+// T9: The function is called once per term, never on a standby and never twice at once. Its context ends with the
 // term.
 func TestWhileLeaderRunsOncePerTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

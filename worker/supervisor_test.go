@@ -121,7 +121,7 @@ func TestFailedWorkerRestartsWithGrowingBackoff(t *testing.T) {
 	}
 }
 
-// W4, L30, L37: Ready reports an exhausted worker with its last failure until the process ends. Other workers keep
+// W4: Ready reports an exhausted worker with its last failure until the process ends. Other workers keep
 // running.
 func TestReadyNamesExhaustedWorkers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -211,7 +211,7 @@ func TestNegativeBudgetAllowsNoRestarts(t *testing.T) {
 	})
 }
 
-// W5, L30: When the context ends, a backoff ends at once and no worker starts.
+// W5: When the context ends, a backoff ends at once and no worker starts.
 func TestStopEndsBackoffAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSupervised(t, worker.Config{MinBackoff: time.Minute})
@@ -429,7 +429,7 @@ func TestNewRejectsContradictoryConfig(t *testing.T) {
 	}
 }
 
-// W9, L35: Supervisors on one registry share their metrics. New returns an error if a name belongs to another metric.
+// W9, R16: Supervisors on one registry share their metrics. New returns an error if a name belongs to another metric.
 // Promlint finds no problems.
 func TestMetricsAreSharedAndWellFormed(t *testing.T) {
 	registry := prometheus.NewRegistry()

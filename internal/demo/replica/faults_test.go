@@ -11,7 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// T5, T6, L29: A failing, panicking or hanging loop is visible in the log, its probe and its metrics. Other loops
+// T5, T6: A failing, panicking or hanging loop is visible in the log, its probe and its metrics. Other loops
 // continue.
 func TestLoopThatFailsIsVisibleAndOthersContinue(t *testing.T) {
 	t.Parallel()
@@ -59,7 +59,7 @@ func TestLoopThatFailsIsVisibleAndOthersContinue(t *testing.T) {
 	}
 }
 
-// W4, L37: An exhausted loop is named by the probe workers and by metrics. Other loops continue. With the option
+// W4: An exhausted loop is named by the probe workers and by metrics. Other loops continue. With the option
 // StepDownExhausted, the replica hands over leadership, but leads again if no other one does.
 func TestExhaustedLoopIsNamedAndStepsDown(t *testing.T) {
 	t.Parallel()
