@@ -28,6 +28,8 @@ type bench struct {
 	released string // root of a copy of the earlier release, which also has its leader-exporter
 	template *pgserver.Template
 	rows     []row // of the current part
+
+	separateRun string // the line below each table on the page; empty if all parts run
 }
 
 // run runs the parts and reports each one as soon as it ends.
@@ -50,7 +52,7 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := b.report("machine", about, about); err != nil {
+	if err := b.reportMachine(about); err != nil {
 		return err
 	}
 	for _, p := range wanted {
@@ -60,7 +62,7 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		b.logf("measured %s in %v", p.name, time.Since(begin).Round(time.Second))
-		if err := b.report(p.name, table(b.rows), table(withoutReleases(b.rows))); err != nil {
+		if err := b.reportTable(p.name); err != nil {
 			return err
 		}
 		b.rows = nil
@@ -68,13 +70,30 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 	return nil
 }
 
-// report prints a section, and replaces it on the page.
-func (b *bench) report(name, printed, onPage string) error {
-	fmt.Fprintln(b.output, printed)
+// reportMachine prints the paragraph about the machine. Only a run of all parts replaces it on the page, where it also
+// describes the tables of the other parts.
+func (b *bench) reportMachine(about string) error {
+	fmt.Fprintln(b.output, about)
+	if b.page == "" || b.separateRun != "" {
+		return nil
+	}
+
+	return replaceSection(b.page, "machine", about)
+}
+
+// reportTable prints the table of the current part, and replaces it on the page.
+func (b *bench) reportTable(name string) error {
+	fmt.Fprintln(b.output, table(b.rows))
 	if b.page == "" {
 		return nil
 	}
-	return replaceSection(b.page, name, onPage)
+
+	section := table(withoutReleases(b.rows))
+	if b.separateRun != "" {
+		section += "\n" + b.separateRun
+	}
+
+	return replaceSection(b.page, name, section)
 }
 
 // buildExporters builds the exporter of the checkout, and that of the earlier release.
@@ -90,7 +109,7 @@ func (b *bench) buildExporters(ctx context.Context) error {
 	return build.Commands(ctx, b.folder)
 }
 
-// buildProgram builds a command of this folder with the libraries of the module, and returns its path.
+// buildProgram builds a command of this directory with the libraries of the module, and returns its path.
 func (b *bench) buildProgram(ctx context.Context, module, name string) (string, error) {
 	program := filepath.Join(b.folder, name+"-"+filepath.Base(module))
 	if out, err := exec.CommandContext(ctx, "go", "-C", module, "build", "-trimpath", "-o", program,

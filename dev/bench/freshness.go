@@ -20,7 +20,7 @@ type watcher struct {
 }
 
 // measureFreshness compares programs that look at the lock equally often: all once a second, and all every 15 seconds.
-// Each has a server of its own. They run at the same time, so that other load on the machine affects all of them.
+// Each has its own server. They run at the same time, so that other load on the machine affects all of them.
 func measureFreshness(ctx context.Context, b *bench) (err error) {
 	if err := b.buildPostgresExporter(ctx); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (b *bench) addCPU(cpu map[watcher]samples) error {
 	add := func(every time.Duration, alternative string, maxRatio float64) error {
 		label := strings.Replace(alternative, released, "release "+b.plan.release, 1)
 		return b.add(row{
-			what: fmt.Sprint("CPU time per minute, one poll in ", every), unit: "ms", maxRatio: maxRatio,
+			what: fmt.Sprint("CPU time per minute, polling every ", every), unit: "ms", maxRatio: maxRatio,
 			ours: cpu[watcher{ours, every}], alternative: label, theirs: cpu[watcher{alternative, every}],
 		})
 	}
@@ -120,7 +120,7 @@ func (b *bench) cpuPerMinute(ctx context.Context, beds map[watcher]*testbed) (ma
 	return used, nil
 }
 
-// steadyScrapes measures scrapes that are far enough apart for each to get a page of its own.
+// steadyScrapes measures scrapes that are far enough apart for each to get a fresh page.
 func (b *bench) steadyScrapes(ctx context.Context, beds map[watcher]*testbed) (samplesByName, error) {
 	median := samplesByName{}
 	for range b.plan.rounds {

@@ -58,9 +58,10 @@ func measureGuard(ctx context.Context, b *bench) error {
 		return err
 	}
 	return b.add(row{
-		what: "a guarded transaction", unit: "µs", means: "Commit a transaction only while the replica leads.",
+		what: "A guarded transaction", unit: "µs",
 		ours:        scale(found[[2]string{"Guard", "guarded-sec"}], 1e6),
-		alternative: "with SELECT 1 instead", theirs: scale(found[[2]string{"Guard", "select1-sec"}], 1e6), maxRatio: 1.5,
+		alternative: "SELECT 1 instead of the guard", theirs: scale(found[[2]string{"Guard", "select1-sec"}], 1e6),
+		maxRatio: 1.5,
 	})
 }
 
@@ -96,7 +97,7 @@ func measureRules(ctx context.Context, b *bench) error {
 		})
 	}
 	return cmp.Or(
-		add("Samples that the rules load per minute", "samples", "samples/min", 1.1),
+		add("Samples that the rules load per minute", "", "samples/min", 1.1),
 		add("Time that their queries take per minute", "ms", "query-ms/min", 0),
 	)
 }

@@ -21,7 +21,7 @@ const chartLimit = 256
 const patientPolls = "--poll.timeout=1m"
 
 // writeHistory writes a history file in which the targets take turns to change their leader, once a minute. Each term
-// has a holder of its own, as after a rollout. A handover follows each term, and every tenth has ten gaps as well.
+// has a different holder, as after a rollout. A handover follows each term, and every tenth has ten gaps as well.
 func (b *bench) writeHistory(terms int) (string, error) {
 	file, err := os.Create(filepath.Join(b.folder, "history"))
 	if err != nil {

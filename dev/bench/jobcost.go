@@ -39,14 +39,14 @@ func (b *bench) measureJobCost(ctx context.Context) error {
 		}
 		what, other := fmt.Sprintf("%d %#q jobs are due together: ", 10*few, kind), fmt.Sprint(few, " jobs")
 		if kind == "standby" {
-			what = fmt.Sprintf("a standby with %d jobs starts: ", 10*few)
+			what = fmt.Sprintf("A standby with %d jobs starts: ", 10*few)
 			err = b.add(row{
 				what: what + "blocks read by the server", ours: ofMany.blocks, alternative: other, theirs: ofFew.blocks,
 				maxRatio: 12,
 			})
 		} else {
 			err = cmp.Or(released.measure(ctx, server, programs[1], kind, few), b.add(row{
-				what: "statements of a run of `" + kind + "`, with the first reading", ours: ofFew.statements,
+				what: "Statements per run of `" + kind + "`, including the first read", ours: ofFew.statements,
 				alternative: releasePrefix + b.plan.release, theirs: released.statements, maxRatio: 1,
 			}))
 		}

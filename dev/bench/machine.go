@@ -50,6 +50,12 @@ func (b *bench) machine(ctx context.Context) (string, error) {
 		packageVersion(ctx, "prometheus-postgres-exporter"), moduleVersion("k8s.io/client-go")), nil
 }
 
+// dateAndCPUs returns the line that stands below a table from a separate run.
+func dateAndCPUs() string {
+	return fmt.Sprintf("Measured on %s, on %d CPUs (%s).\n", time.Now().UTC().Format(time.DateOnly), runtime.NumCPU(),
+		cpuModel())
+}
+
 func cpuModel() string {
 	text, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {

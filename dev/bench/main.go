@@ -1,7 +1,7 @@
-// Command bench compares leader-exporter and the package leader with their alternatives. It prints Markdown
+// Command bench compares leader-exporter and the leader package with their alternatives. It prints Markdown
 // tables with the results and their ratios.
 //
-// It is in the module dev, so that client-go does not affect the dependency versions of the main module (ADR 24).
+// It is in the dev module, so that client-go does not affect the dependency versions of the main module (ADR 24).
 package main
 
 import (
@@ -126,6 +126,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	klog.LogToStderr(false) // used by client-go
 	klog.SetOutput(io.Discard)
 	b := &bench{plan: fullPlan(), progress: stderr, output: stdout, page: *update}
+	if *only != "" {
+		b.separateRun = dateAndCPUs()
+	}
 	if *short {
 		b.plan = smokePlan()
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
-// jobReplica is a replica with scheduled jobs. They have a pool of their own, whose messages are counted.
+// jobReplica is a replica with scheduled jobs. They have a separate pool, whose messages are counted.
 type jobReplica struct {
 	config  schedule.Config
 	sent    atomic.Int64
@@ -125,15 +125,15 @@ func (b *bench) measureWaitingJobs(ctx context.Context, leads, standby *jobRepli
 	return cmp.Or(
 		b.add(row{what: of + "memory", unit: "MiB", ours: samples{memory}, maxValue: 20}),
 		b.add(row{what: of + "connections held", ours: samples{float64(held)}}),
-		b.add(row{what: of + "statements of each", unit: "a minute", ours: samples{each}, maxValue: 1}),
-		b.add(row{what: of + "statements of a standby", unit: "a minute", ours: ofStandby}),
+		b.add(row{what: of + "statements per job and minute", ours: samples{each}, maxValue: 1}),
+		b.add(row{what: of + "statements of a standby per minute", ours: ofStandby}),
 	)
 }
 
 // measureLateness compares the start of a job with a timer that begins a transaction.
 func (b *bench) measureLateness(ctx context.Context, leads *jobReplica) error {
 	late := make(chan time.Duration, 1)
-	r := row{what: "a due job starts after", unit: "ms", alternative: "a timer and BEGIN", maxValue: 100}
+	r := row{what: "Delay until a due job starts", unit: "ms", alternative: "a timer and BEGIN", maxValue: 100}
 	err := leads.add(ctx, 1, "@every 200ms", func(due time.Time) {
 		select {
 		case late <- time.Since(due):

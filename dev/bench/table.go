@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -19,16 +18,20 @@ func (s samples) median() float64 {
 	return sorted[len(sorted)/2]
 }
 
-// String returns the median and the range.
-func (s samples) String() string {
-	if len(s) == 0 {
-		return ""
+// format returns the median with its unit, and the range unless its ends look the same.
+func (s samples) format(unit string) string {
+	text := withUnit(s.median(), unit)
+
+	lowest, highest := number(slices.Min(s)), number(slices.Max(s))
+	if lowest == highest {
+		return text
 	}
-	if len(s) == 1 {
-		return number(s[0])
-	}
-	return fmt.Sprintf("%s (%s to %s)", number(s.median()), number(slices.Min(s)), number(slices.Max(s)))
+
+	return fmt.Sprintf("%s (%s to %s)", text, lowest, highest)
 }
+
+// withUnit formats a value and its unit. A count has none.
+func withUnit(v float64, unit string) string { return strings.TrimSpace(number(v) + " " + unit) }
 
 // number formats a value with three significant digits.
 func number(v float64) string {
@@ -46,7 +49,6 @@ func number(v float64) string {
 // row is one row of the table. Without an alternative it only has our own result.
 type row struct {
 	what, unit  string
-	means       string // replaces what in the table
 	ours        samples
 	alternative string
 	theirs      samples
@@ -59,40 +61,79 @@ func (r row) ratio() float64 { return r.ours.median() / r.theirs.median() }
 
 // miss describes how the result misses its target. It is empty if it does not.
 func (r row) miss() string {
-	switch name := cmp.Or(r.means, r.what); {
+	switch {
 	case r.maxValue > 0 && r.ours.median() > r.maxValue:
-		return fmt.Sprintf("%s: %s %s, want at most %s", name, number(r.ours.median()), r.unit, number(r.maxValue))
+		return fmt.Sprintf("%s: %s, want at most %s", r.what, withUnit(r.ours.median(), r.unit), number(r.maxValue))
 	case r.minValue > 0 && r.ours.median() < r.minValue:
-		return fmt.Sprintf("%s: %s %s, want at least %s", name, number(r.ours.median()), r.unit, number(r.minValue))
+		return fmt.Sprintf("%s: %s, want at least %s", r.what, withUnit(r.ours.median(), r.unit), number(r.minValue))
 	case r.maxRatio > 0 && !(r.ratio() <= r.maxRatio):
-		return fmt.Sprintf("%s: ratio %s to %s, want at most %s", name, number(r.ratio()), r.alternative,
+		return fmt.Sprintf("%s: ratio %s to %s, want at most %s", r.what, number(r.ratio()), r.alternative,
 			number(r.maxRatio))
 	}
 	return ""
 }
 
-// line formats the row as Markdown.
-func (r row) line() string {
-	ratio := ""
-	if len(r.theirs) > 0 && r.theirs.median() > 0 {
-		ratio = number(r.ratio())
-	}
-	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |", cmp.Or(r.means, r.what), r.unit, r.ours, r.alternative,
-		r.theirs, ratio)
-}
-
-// table formats the rows of a part. Each missed target follows in a paragraph of its own.
+// table formats the rows of a part. Rows with an alternative and rows without one get separate tables, so that no
+// column is empty. The table with the first row comes first. A paragraph follows for each missed target.
 func table(rows []row) string {
-	var text strings.Builder
-	text.WriteString("| measurement | unit | result | compared with | its result | ratio |\n|---|---|---|---|---|---|\n")
+	var compared, alone []row
 	for _, r := range rows {
-		text.WriteString(r.line() + "\n")
-	}
-	for _, r := range rows {
-		if miss := r.miss(); miss != "" {
-			text.WriteString("\n**Missed:** " + miss + ".\n")
+		if r.alternative == "" {
+			alone = append(alone, r)
+		} else {
+			compared = append(compared, r)
 		}
 	}
+
+	var blocks []string
+	if len(compared) > 0 {
+		blocks = append(blocks, comparisonTable(compared))
+	}
+	if len(alone) > 0 {
+		blocks = append(blocks, resultTable(alone))
+	}
+	if len(rows) > 0 && rows[0].alternative == "" {
+		slices.Reverse(blocks)
+	}
+
+	for _, r := range rows {
+		if miss := r.miss(); miss != "" {
+			blocks = append(blocks, "**Missed:** "+miss+".\n")
+		}
+	}
+
+	return strings.Join(blocks, "\n")
+}
+
+// resultTable formats rows without an alternative.
+func resultTable(rows []row) string {
+	var text strings.Builder
+	text.WriteString("| measurement | result |\n|---|---|\n")
+	for _, r := range rows {
+		fmt.Fprintf(&text, "| %s | %s |\n", r.what, r.ours.format(r.unit))
+	}
+
+	return text.String()
+}
+
+// comparisonTable formats rows with an alternative. A result with several alternatives stands only in its first row.
+func comparisonTable(rows []row) string {
+	var text strings.Builder
+	text.WriteString("| measurement | result | compared with | its result | ratio |\n|---|---|---|---|---|\n")
+	for i, r := range rows {
+		ours := r.what + " | " + r.ours.format(r.unit)
+		if i > 0 && rows[i-1].what == r.what && slices.Equal(rows[i-1].ours, r.ours) {
+			ours = " | "
+		}
+
+		ratio := ""
+		if r.theirs.median() > 0 {
+			ratio = number(r.ratio())
+		}
+
+		fmt.Fprintf(&text, "| %s | %s | %s | %s |\n", ours, r.alternative, r.theirs.format(r.unit), ratio)
+	}
+
 	return text.String()
 }
 

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,19 +21,60 @@ func TestTableNamesOnlyMissedTargets(t *testing.T) {
 		{what: "conns", ours: samples{0}, alternative: "x", theirs: samples{0}, maxValue: 1},
 		{what: "runs", unit: "%", ours: samples{80}, minValue: 90},
 	})
-	const want = `| measurement | unit | result | compared with | its result | ratio |
-|---|---|---|---|---|---|
-| poll | µs | 20.0 (10.0 to 300) | ping | 5.00 (4.00 to 6.00) | 4.00 |
-| scrape | µs | 9.00 | SELECT 1 | 1.00 | 9.00 |
-| share | % | 2.50 (2.00 to 3.00) |  |  |  |
-| conns |  | 0 | x | 0 |  |
-| runs | % | 80.0 |  |  |  |
+	const want = `| measurement | result | compared with | its result | ratio |
+|---|---|---|---|---|
+| poll | 20.0 µs (10.0 to 300) | ping | 5.00 µs (4.00 to 6.00) | 4.00 |
+| scrape | 9.00 µs | SELECT 1 | 1.00 µs | 9.00 |
+| conns | 0 | x | 0 |  |
+
+| measurement | result |
+|---|---|
+| share | 2.50 % (2.00 to 3.00) |
+| runs | 80.0 % |
 
 **Missed:** scrape: ratio 9.00 to SELECT 1, want at most 8.00.
 
 **Missed:** share: 2.50 %, want at most 2.00.
 
 **Missed:** runs: 80.0 %, want at least 90.0.
+`
+	if got != want {
+		t.Errorf("%s\nwant\n%s", got, want)
+	}
+}
+
+func TestTableHasNoEmptyColumnsAndNoEmptyRanges(t *testing.T) {
+	got := table([]row{
+		{what: "equal", ours: samples{20, 20, 20}},
+		{what: "equal when rounded", unit: "ms", ours: samples{100.1, 100.2, 100.3}},
+		{what: "one end differs", unit: "ms", ours: samples{95.5, 115, 115}},
+	})
+	const want = `| measurement | result |
+|---|---|
+| equal | 20.0 |
+| equal when rounded | 100 ms |
+| one end differs | 115 ms (95.5 to 115) |
+`
+	if got != want {
+		t.Errorf("%s\nwant\n%s", got, want)
+	}
+}
+
+func TestTableShowsAResultOnceForAllItsAlternatives(t *testing.T) {
+	got := table([]row{
+		{what: "poll", ours: samples{2}, alternative: "a", theirs: samples{1}},
+		{what: "poll", ours: samples{2}, alternative: "b", theirs: samples{4}, maxRatio: 0.1},
+		{what: "poll", ours: samples{3}, alternative: "c", theirs: samples{1}},
+		{what: "scrape", ours: samples{3}, alternative: "c", theirs: samples{1}},
+	})
+	const want = `| measurement | result | compared with | its result | ratio |
+|---|---|---|---|---|
+| poll | 2.00 | a | 1.00 | 2.00 |
+|  |  | b | 4.00 | 0.5 |
+| poll | 3.00 | c | 1.00 | 3.00 |
+| scrape | 3.00 | c | 1.00 | 3.00 |
+
+**Missed:** poll: ratio 0.5 to b, want at most 0.1.
 `
 	if got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
@@ -45,13 +88,44 @@ func TestPageHasNoComparisonWithARelease(t *testing.T) {
 		{what: "memory", unit: "MiB", ours: samples{3}, alternative: released, theirs: samples{1}, maxRatio: 1, maxValue: 2},
 	}))
 	const want = `---|
-| poll |  | 2.00 | ping | 1.00 | 2.00 |
-| memory | MiB | 3.00 |  |  |  |
+| poll | 2.00 | ping | 1.00 | 2.00 |
+
+| measurement | result |
+|---|---|
+| memory | 3.00 MiB |
 
 **Missed:** memory: 3.00 MiB, want at most 2.00.
 `
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("%s\nwant\n%s", got, want)
+	}
+}
+
+// The paragraph about the machine describes the last run of all parts. A run of some parts must not change it.
+func TestSeparateRunIsDatedBelowItsTable(t *testing.T) {
+	page := func(machine, scale string) string {
+		return "<!-- begin machine: written by make bench -->\n" + machine + "<!-- end machine -->\n" +
+			"<!-- begin scale: written by make bench -->\n" + scale + "<!-- end scale -->\n"
+	}
+	rows := []row{{what: "poll", ours: samples{2}}}
+
+	for separateRun, want := range map[string]string{
+		"":                  page("new machine\n", table(rows)),
+		"Measured today.\n": page("old machine\n", table(rows)+"\nMeasured today.\n"),
+	} {
+		file := filepath.Join(t.TempDir(), "performance.md")
+		if err := os.WriteFile(file, []byte(page("old machine\n", "old table\n\nMeasured earlier.\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		b := &bench{output: io.Discard, page: file, rows: rows, separateRun: separateRun}
+		if err := errors.Join(b.reportMachine("new machine\n"), b.reportTable("scale")); err != nil {
+			t.Fatal(err)
+		}
+
+		if got, _ := os.ReadFile(file); string(got) != want {
+			t.Errorf("%s\nwant\n%s", got, want)
+		}
 	}
 }
 
@@ -80,7 +154,7 @@ func TestEachPartReplacesOnlyItsOwnSectionOfThePage(t *testing.T) {
 		}
 	}
 	got, _ := os.ReadFile(file)
-	if text := string(got); strings.Count(text, "REPLACED") != len(sections) || strings.Contains(text, "| ratio |") ||
+	if text := string(got); strings.Count(text, "REPLACED") != len(sections) || strings.Contains(text, "| result |") ||
 		strings.Count(text, "\n## ") != strings.Count(string(page), "\n## ") {
 		t.Errorf("the page is\n%s", got)
 	}
