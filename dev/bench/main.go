@@ -41,7 +41,7 @@ type plan struct {
 	views     int           // of the status page
 	refresh   time.Duration // between two views, as in status.js
 	standbys  int
-	window    time.Duration // how long to measure the CPU time of targets and standbys
+	window    time.Duration // how long to measure the CPU time of standbys
 	lossPoll  time.Duration // poll interval while the leader is lost
 	benchTime string        // -benchtime of the Go benchmarks
 	release   string        // the commit to compare with

@@ -36,14 +36,13 @@ func measureScale(ctx context.Context, b *bench) error {
 	)
 }
 
-// window measures the CPU time per minute and adds it to into.
+// window measures the server's CPU time per minute and adds it to into.
 func (b *bench) window(ctx context.Context, bed *testbed, into *load) error {
 	used, err := bed.cpuDuring(func() error { return pause(ctx, b.plan.window) })
 	if err != nil {
 		return err
 	}
 	minutes := b.plan.window.Minutes()
-	into.exporter = append(into.exporter, milliseconds(used.exporter)/minutes)
 	into.server = append(into.server, milliseconds(used.server)/minutes)
 	return nil
 }
@@ -59,9 +58,12 @@ func (b *bench) loadOfTargets(ctx context.Context, count int) (got load, err err
 	}
 	client := newScraper()
 	for range b.plan.rounds {
-		if err := b.window(ctx, bed, &got); err != nil {
+		// Less than a whole minute would miss some of the logins and scrapes.
+		used, err := b.cpuPerMinute(ctx, map[watcher]*testbed{{}: bed})
+		if err != nil {
 			return got, err
 		}
+		got.exporter = append(got.exporter, milliseconds(used[watcher{}].exporter))
 		var round []time.Duration
 		for range 5 {
 			took, _, err := client.scrape(ctx, bed.url)
