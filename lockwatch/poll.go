@@ -11,14 +11,17 @@ import (
 func (w *Watcher) poll(ctx context.Context) error {
 	w.follow(ctx)
 	w.retryFunction()
+
 	timing := pollTiming{began: time.Now()}
 	bounded, cancel := w.cfg.withPollTimeout(ctx)
 	defer cancel()
-	reads := w.plan(false).reads
+
+	reads := w.shouldRead()
 	if !reads {
 		w.ask(bounded)
-		reads = w.plan(false).reads // a holder may be gone, or the connection
+		reads = w.shouldRead() // asking can show that a holder is gone, or lose the connection
 	}
+
 	var result pollResult
 	var err error
 	if reads {
@@ -27,9 +30,13 @@ func (w *Watcher) poll(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx) // the caller stopped the poll, so the target has not failed
 	}
+
 	next := *w.snapshot.Load()
-	timing.at, timing.validity = time.Now(), next.validity+next.followTime
-	next.At, next.Changes = timing.at, nil
+	timing.at = time.Now()
+	timing.validity = next.validity + next.followTime
+	next.At = timing.at
+	next.Changes = nil
+
 	if reads {
 		err = w.record(&next, result, timing, err)
 	} else {
@@ -37,8 +44,11 @@ func (w *Watcher) poll(ctx context.Context) error {
 		next.fillServerTimeOf(w.conn.questions)
 	}
 	w.locks.expire(timing)
-	next.Err, next.Interval = err, w.plan(reads).wait
+
+	next.Err = err
+	next.Interval = w.plan(reads).wait
 	w.publish(next, timing.took())
+
 	return err
 }
 
@@ -50,13 +60,23 @@ type pollTiming struct {
 
 func (t pollTiming) took() time.Duration { return t.at.Sub(t.began) }
 
+// shouldRead reports whether a poll that runs now reads pg_locks. Otherwise it only asks about the known holders.
+func (w *Watcher) shouldRead() bool {
+	const hasRead = false // affects only the wait after a poll
+
+	return w.plan(hasRead).reads
+}
+
 // plan returns the next step.
 func (w *Watcher) plan(hasRead bool) step {
 	s := situation{budget: w.budget, backoff: w.backoff.wait, hasRead: hasRead}
 	if w.conn != nil {
-		s.canAsk, s.isSearching = len(w.conn.questions) > 0, w.locks.isSearching(w.conn.questions)
-		s.isInDoubt = slices.ContainsFunc(w.conn.questions, func(q question) bool { return q.mayBeUnlocked || q.isBusy })
+		questions := w.conn.questions
+		s.canAsk = len(questions) > 0
+		s.isSearching = w.locks.isSearching(questions)
+		s.isInDoubt = slices.ContainsFunc(questions, func(q question) bool { return q.mayBeUnlocked || q.isBusy })
 	}
+
 	return plan(s, time.Now())
 }
 
