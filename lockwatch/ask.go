@@ -29,12 +29,16 @@ type question struct {
 	wasActive bool // see [observation]
 	isBusy    bool // the answer would most likely lead to a reading, so a poll that can read need not ask
 
-	// The last answer. Its times come from the server's clock.
+	answer answer
+}
+
+// answer is what the server has said about a holder since the last reading. Its times come from the server's clock.
+type answer struct {
 	isGone        bool // once true, it stays, because only pg_locks shows who is next
 	hasChanged    bool // the role has begun or ceased to see the holder's statements, and only a reading shows why
 	mayBeUnlocked bool // the holder has run a statement that can have released the lock; once true, it stays
 	serverNow     time.Time
-	lastStatement time.Time // zero if the role cannot see it
+	lastStatement time.Time // zero if the role cannot see it; taken from the reading until the first reply
 }
 
 // busyAfter is how many polls in a row must see a new statement of a holder. A wrong guess costs one reading.
@@ -56,7 +60,7 @@ func (t *lockTracker) questions() (questions []question) {
 		case !lock.needsReading():
 			questions = append(questions, question{
 				id: id, sql: holderSQL(lock), isNew: lock.isNew(), isExact: o.canAsk, wasActive: o.wasActive,
-				isBusy: lock.busyPolls >= busyAfter, lastStatement: o.lastStatement,
+				isBusy: lock.busyPolls >= busyAfter, answer: answer{lastStatement: o.lastStatement},
 			})
 		}
 	}
@@ -74,7 +78,7 @@ func (l *trackedLock) needsReading() bool {
 // isSearching reports whether the questions leave open who leads one of the locks.
 func (t *lockTracker) isSearching(questions []question) bool {
 	return len(questions) != len(t.locks) || len(t.missing) > 0 || slices.ContainsFunc(questions, func(q question) bool {
-		return q.isNew || q.isGone || q.hasChanged || q.sql != "" && t.locks[q.id].needsReading()
+		return q.isNew || q.answer.isGone || q.answer.hasChanged || q.sql != "" && t.locks[q.id].needsReading()
 	})
 }
 
@@ -115,9 +119,13 @@ func (c *connection) setQuestions(questions []question, backendPID uint32) {
 
 // ask sends the questions. If that fails, none are left, and the poll has to read pg_locks.
 func (w *Watcher) ask(ctx context.Context) {
-	if err := w.conn.ask(ctx); isServerError(err) || errors.Is(err, errPooled) {
-		w.conn.questions, w.conn.cannotAsk = nil, true
-	} else if err != nil {
+	err := w.conn.ask(ctx)
+
+	switch {
+	case isServerError(err), errors.Is(err, errPooled):
+		w.conn.questions = nil
+		w.conn.cannotAsk = true
+	case err != nil:
 		w.disconnect()
 	}
 }
@@ -133,12 +141,14 @@ func (c *connection) ask(ctx context.Context) error {
 		{"pg_catalog.pg_backend_pid()", &backendPID, false},
 		{"pg_catalog.extract('epoch', pg_catalog.clock_timestamp())", &serverNow, false},
 	}
-	answers := make([]answer, len(c.questions))
+
+	replies := make([]reply, len(c.questions))
 	for i, question := range c.questions {
 		if question.sql != "" {
-			columns = append(columns, column{question.sql, &answers[i], true})
+			columns = append(columns, column{question.sql, &replies[i], true})
 		}
 	}
+
 	result, err := c.asking.Query(ctx, c.PgConn, selectColumns(columns))
 	if err != nil {
 		return err
@@ -146,27 +156,47 @@ func (c *connection) ask(ctx context.Context) error {
 	if len(result.Rows) != 1 {
 		return errInvalidResponse
 	}
-	if err := scan(result.Rows[0], columns); err != nil {
+
+	err = scan(result.Rows[0], columns)
+	if err != nil {
 		return fmt.Errorf("%w: %w", errInvalidResponse, err)
 	}
-	if !c.answeredBy(backendPID) {
+
+	isDirect := c.answeredBy(backendPID)
+	if !isDirect {
 		return errPooled
 	}
-	for i, answer := range answers {
-		q := &c.questions[i]
-		last := fromEpoch(answer.lastStatement)
-		q.isGone = q.isGone || q.sql != "" && answer.lastStatement == nil
-		q.hasChanged = q.hasChanged || q.lastStatement.IsZero() != last.IsZero()
-		q.mayBeUnlocked = q.mayBeUnlocked || !q.isExact && !answer.isCheck && (q.wasActive || !last.Equal(q.lastStatement))
-		q.serverNow, q.lastStatement = fromEpoch(serverNow), last
+
+	for i, q := range c.questions {
+		c.questions[i].answer = q.answerAfter(replies[i], fromEpoch(serverNow))
 	}
+
 	return nil
 }
 
-// answer is the value of [holderSQL].
-type answer struct {
+// reply is the value of [holderSQL] in one poll.
+type reply struct {
 	lastStatement *time.Duration // since 1970; nil if the holder is gone
 	isCheck       bool
+}
+
+// answerAfter returns the answer so far, updated with one more reply.
+func (q question) answerAfter(r reply, serverNow time.Time) answer {
+	before := q.answer
+	lastStatement := fromEpoch(r.lastStatement)
+
+	isGone := q.sql != "" && r.lastStatement == nil
+	hasChanged := before.lastStatement.IsZero() != lastStatement.IsZero()
+	hasRunStatement := q.wasActive || !lastStatement.Equal(before.lastStatement)
+	mayBeUnlocked := hasRunStatement && !q.isExact && !r.isCheck
+
+	return answer{
+		isGone:        before.isGone || isGone,
+		hasChanged:    before.hasChanged || hasChanged,
+		mayBeUnlocked: before.mayBeUnlocked || mayBeUnlocked,
+		serverNow:     serverNow,
+		lastStatement: lastStatement,
+	}
 }
 
 // fromEpoch converts a time since 1970. It returns the zero time for nil and 0.
@@ -182,20 +212,28 @@ func (t *lockTracker) confirm(answered []question, timing pollTiming) {
 	for _, q := range answered {
 		lock := t.locks[q.id]
 		o := lock.previous
+		a := q.answer
+
 		switch {
-		case q.isGone:
+		case a.isGone:
 			lock.state.setUnknown()
 			lock.state.HolderGone = true // until pg_locks can be read again
 			continue
-		case q.sql == "" && q.serverNow.Sub(o.serverNow) > rereadAfter, q.sql != "" && lock.needsReading():
+		case q.sql == "" && a.serverNow.Sub(o.serverNow) > rereadAfter, q.sql != "" && lock.needsReading():
 			continue // the last reading expires
-		case o.activity.HasTerm, !q.lastStatement.IsZero() && !q.mayBeUnlocked: // any other may have given up the lock
-			o.queriedAt, o.serverNow = q.serverNow, q.serverNow
+		case o.activity.HasTerm, !a.lastStatement.IsZero() && !a.mayBeUnlocked: // any other may have given up the lock
+			o.queriedAt = a.serverNow
+			o.serverNow = a.serverNow
 		}
-		o.pollTiming, o.askedAt, o.lastStatement, o.activity.HeartbeatAge = timing, q.serverNow, q.lastStatement, nil
-		if !q.lastStatement.IsZero() {
-			o.activity.HeartbeatAge = new(max(0, q.serverNow.Sub(q.lastStatement)))
+
+		o.pollTiming = timing
+		o.askedAt = a.serverNow
+		o.lastStatement = a.lastStatement
+		o.activity.HeartbeatAge = nil
+		if !a.lastStatement.IsZero() {
+			o.activity.HeartbeatAge = new(max(0, a.serverNow.Sub(a.lastStatement)))
 		}
+
 		lock.observe(o)
 	}
 }

@@ -126,7 +126,7 @@ func parse(text []byte, into any) (err error) {
 		var age time.Duration
 		age, err = time.ParseDuration(string(text) + "s")
 		*into = new(max(0, age)) // the clock may have been set back
-	case *answer:
+	case *reply:
 		text, into.isCheck = bytes.CutSuffix(text, []byte(checkMark))
 		err = parse(text, &into.lastStatement)
 	case *string:
