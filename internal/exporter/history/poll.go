@@ -141,51 +141,79 @@ func (p poll) seeHolder(state *lockwatch.LockState) {
 	if !isCurrent {
 		return
 	}
+
 	known, previous := p.find(&term)
-	e, cause, isChange := Entry{Target: p.target, Gaps: []Gap{}}, CauseOf(state), true
+	e := Entry{Target: p.target, Gaps: []Gap{}}
+	cause := CauseOf(state)
+	isChange := true
+
 	switch {
 	case known != nil:
 		e = p.measured(known, state)
 		// Most polls only ask whether the holder's session lives, which leaves LastSeen behind.
 		e.LastSeen = later(e.LastSeen, state.Streak.After)
-		isChange = e.advance(state.Streak.Start, cause == "", p.slack()) && state.Streak.Start.Equal(state.Streak.End)
+		hasAdvanced := e.advance(state.Streak.Start, cause == "", p.slack())
+		isChange = hasAdvanced && state.Streak.Start.Equal(state.Streak.End)
 	case previous == nil:
 		e.Gaps = gapBefore(state)
 	default:
 		p.endMissed(previous, term.Start)
 		_, previous = p.find(&term)
 	}
+
 	from := state.Streak.Start
 	if until := e.Until(); until.After(from) && !until.After(state.Streak.End) {
 		from = until // another exporter may have judged the time before differently
 	}
-	if e.Term = term; cause != "" {
+
+	e.Term = term
+	if cause != "" {
 		e.add(Gap{from, state.Streak.End, cause})
 	}
+
 	if !isChange {
 		p.store.set(&e)
 		return
 	}
-	// The watcher measures a handover up to the last poll without a leader.
-	handoverFrom := state.Streak.Start.Add(-state.MaxHandover - p.interval)
-	isHandover := state.Verdict.Leads() && !e.Start.Before(handoverFrom)
+
+	isHandover := state.Verdict.Leads() && !e.Start.Before(p.handoverFrom(state))
 	if previous != nil && (known == nil || isHandover) {
-		before := p.measured(previous, state)
-		isLonger := before.advance(e.Start, state.Verdict.Leads(), p.slack())
-		if isHandover = isHandover && !before.End.Before(handoverFrom); isHandover {
-			before.markHandover(before.End)
-		}
-		if (isLonger || isHandover) && *newRecord(&before) != *previous {
-			previous = p.store.set(&before)
-		}
-		if p.store.grown[previous.recordID] {
-			p.store.queue(previous)
-		}
+		isHandover = p.closePrevious(previous, state, e.Start, isHandover)
 	}
 	if isHandover {
 		e.markHandover(e.Start)
 	}
+
 	p.store.queue(p.store.set(&e))
+}
+
+// handoverFrom returns the earliest time at which a handover to the current holder can have begun.
+func (p poll) handoverFrom(state *lockwatch.LockState) time.Time {
+	// The watcher measures a handover up to the last poll without a leader.
+	return state.Streak.Start.Add(-state.MaxHandover - p.interval)
+}
+
+// closePrevious accounts for the time between the previous term and the start of the next one. It reports whether that
+// time is a handover: the next term must allow one (mayBeHandover), and the previous one must have ended recently.
+func (p poll) closePrevious(
+	previous *record, state *lockwatch.LockState, nextStart time.Time, mayBeHandover bool,
+) (isHandover bool) {
+	before := p.measured(previous, state)
+	isLonger := before.advance(nextStart, state.Verdict.Leads(), p.slack())
+
+	isHandover = mayBeHandover && !before.End.Before(p.handoverFrom(state))
+	if isHandover {
+		before.markHandover(before.End)
+	}
+
+	if (isLonger || isHandover) && *newRecord(&before) != *previous {
+		previous = p.store.set(&before)
+	}
+	if p.store.grown[previous.recordID] {
+		p.store.queue(previous)
+	}
+
+	return isHandover
 }
 
 // seeFree adds the time in which a lock is free to its last term, if it has one.
