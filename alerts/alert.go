@@ -23,7 +23,8 @@ import (
 //	$verdicts    a sentence for each schema in which the exporter knows the job, with its verdict
 //	$whoHasIt    a sentence that says so if only a standby has the job, or no scraped replica
 //	$(F)         the value of the formula F; $seconds(F) is the same in seconds
-//	$wait, $window, $recent and $step  the values of these formulas
+//	$for         the value of the formula wait, which is the rule's `for`
+//	$window, $recent and $step  the values of these formulas
 //
 // Tabs in the expression only indent the Go code.
 type alert struct {
@@ -83,17 +84,25 @@ func (a alert) query(p Params, fill func(string) string) string {
 
 // expand fills in the placeholders. The user's values come last, so that nothing in them counts as a placeholder.
 func (a alert) expand(p Params, fill func(string) string, text string) string {
-	text = fill(strings.NewReplacer("$waiting", "$waiting", "$wait", a.wait.text(), "$window", a.window.text(),
-		"$recent", recent.text(), "$step", step.text()).Replace(text))
+	formulas := strings.NewReplacer(
+		"$for", a.wait.text(),
+		"$window", a.window.text(),
+		"$recent", recent.text(),
+		"$step", step.text(),
+	)
+	text = fill(formulas.Replace(text))
+
 	labels := make([]string, len(p.GroupBy))
 	for i, label := range p.GroupBy {
 		labels[i] = label + " {{ or $labels." + label + " `(no label)` }}"
 	}
+
 	deployment := strings.Join(labels, ", ")
 	election := deployment
 	if len(p.electionLabels()) > len(p.GroupBy) {
 		election += "{{ with $labels.election }}, election {{ . }}{{ end }}"
 	}
+
 	return strings.NewReplacer(
 		"by (deployment, election", "by ("+strings.Join(p.electionLabels(), ", "),
 		"on (deployment, election", "on ("+strings.Join(p.electionLabels(), ", "),

@@ -34,7 +34,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 			summary: "The session that holds the leader lock of $election sends no heartbeats.",
 			description: "The session that holds the lock in database {{ $labels.datname }} of target {{ $labels.target }}, " +
 				"$election, sent its last heartbeat {{ $value | humanizeDuration }} ago. Its heartbeat has been overdue for " +
-				"at least $wait. The server should have ended the session.$holder",
+				"at least $for. The server should have ended the session.$holder",
 		},
 		{
 			name:     "BackgroundLeaderForeignHolder",
@@ -46,7 +46,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 				unlessElectionMissing,
 			wait:    afterPage,
 			summary: "An unexpected session holds the lock of $election.",
-			description: "For at least $wait, {{ $value }} session with an unexpected application_name has held the lock in " +
+			description: "For at least $for, {{ $value }} session with an unexpected application_name has held the lock in " +
 				"database {{ $labels.datname }} of target {{ $labels.target }}, $election. It may belong to a renamed replica " +
 				"or to another program. Or the exporter watches the wrong database.$holder",
 		},
@@ -60,7 +60,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 				unless on (deployment) leader_lock_up` + unlessMissing,
 			wait:    afterPage,
 			summary: "No exporter reports on $deployment.",
-			description: "For at least $wait, Prometheus has not scraped an exporter that watches $deployment. Nothing " +
+			description: "For at least $for, Prometheus has not scraped an exporter that watches $deployment. Nothing " +
 				"verifies who leads. If the exporter runs, its label $labelNames probably differs from that of the replicas.",
 		},
 		{
@@ -70,7 +70,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 			expr:     "max by (deployment, target) (last_over_time(leader_lock_up[$recent])) == 0" + unlessMissing,
 			wait:     afterPage,
 			summary:  "The exporter cannot ask the database of $deployment who leads.",
-			description: "For at least $wait, leader_lock_up has been {{ $value }} for target {{ $labels.target }}, " +
+			description: "For at least $for, leader_lock_up has been {{ $value }} for target {{ $labels.target }}, " +
 				"$deployment. Nothing verifies who leads.$failure",
 		},
 		{
@@ -81,7 +81,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 				unlessMissing,
 			wait:    afterPage,
 			summary: "The exporter watches a hot standby of $deployment.",
-			description: "For at least $wait, leader_lock_database_in_recovery has been {{ $value }} for target " +
+			description: "For at least $for, leader_lock_database_in_recovery has been {{ $value }} for target " +
 				"{{ $labels.target }}, $deployment. A standby does not show the locks of the primary, so nothing verifies who " +
 				"leads.",
 		},
@@ -94,7 +94,7 @@ func exporterAlerts() []alert { //nolint:funlen // a table
 				"(last_over_time(leader_exporter_history_last_save_successful[$recent])) == 0",
 			wait:    minutes,
 			summary: "An exporter$owner cannot save its history.",
-			description: "For at least $wait, the exporter {{ $labels.instance }}$owner has kept new terms only in memory. " +
+			description: "For at least $for, the exporter {{ $labels.instance }}$owner has kept new terms only in memory. " +
 				"It loses them when it stops. Its status page and its log have the reason.",
 		},
 	}
@@ -118,7 +118,7 @@ func slowScrapes() alert {
 		window:  "6 S",
 		wait:    "max(132 CI, 11 S)",
 		summary: "Prometheus scrapes the job {{ $labels.job }}$owner too rarely for the alert rules.",
-		description: "For at least $wait, the job {{ $labels.job }}$owner has had at most {{ $value }} samples in " +
+		description: "For at least $for, the job {{ $labels.job }}$owner has had at most {{ $value }} samples in " +
 			"$window, so alerts can be late, wrong or missing. Set its scrape_interval to $(S) or less, or load the " +
 			"rules of leader-exporter rules --scrape-interval with your interval, which can be up to 2m. If the interval " +
 			"is right, many scrapes fail.",

@@ -50,7 +50,7 @@ func phantom() alert {
 			  ` + terms + ` > ` + terms + ` offset $(S + T)`,
 		wait:    "3 CI + 2 S + T",
 		summary: "A replica of $election claims to lead without the lock.",
-		description: "For at least $wait, a replica of $election has claimed to lead, but no session has held " +
+		description: "For at least $for, a replica of $election has claimed to lead, but no session has held " +
 			"the lock. Either a second replica can become leader at any moment, or the exporter watches the wrong database.",
 	}
 }
@@ -89,7 +89,7 @@ func electionAlerts() []alert {
 			window:  minutes,
 			wait:    minutes,
 			summary: "Standby replicas of $election cannot get the leader lock.",
-			description: "For at least $wait, most attempts of {{ $value }} replicas of $election to get the leader lock " +
+			description: "For at least $for, most attempts of {{ $value }} replicas of $election to get the leader lock " +
 				"have failed. They cannot take over when the leader stops. Their logs say why.",
 		},
 	}

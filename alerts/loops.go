@@ -51,7 +51,7 @@ func loopFailing() alert {
 			or sum by (deployment, loop) (`+passes(failed, "$window")+`)
 			  > sum by (deployment, loop) (`+passes(succeeded, "$window")+`)
 			unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[$recent])
-			# OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for $wait.
+			# OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for $for.
 			or sum by (deployment, loop) (
 			  `+passes(failed, "1h:1m")+` > 0
 			  and plexsphere_background_loop_ticks_total
@@ -59,13 +59,13 @@ func loopFailing() alert {
 			  unless on (deployment, instance, loop) plexsphere_background_loop_due_timestamp_seconds > time()
 			  `+notStandby+`
 			)
-			unless on (deployment, loop) `+passes(succeeded, "$wait")+" > 0") +
+			unless on (deployment, loop) `+passes(succeeded, "$for")+" > 0") +
 			`# PLANNED: The downtime is planned.
 			) unless on (deployment) background_leader_planned_downtime == 1`,
 		window:  minutes,
 		wait:    grace,
 		summary: "The background loop {{ $labels.loop }} of $deployment fails.",
-		description: "The loop {{ $labels.loop }} of $deployment has failed. For at least $wait, no pass has succeeded " +
+		description: "The loop {{ $labels.loop }} of $deployment has failed. For at least $for, no pass has succeeded " +
 			"since, or more have failed than succeeded. If it is a scheduled job, `leader-exporter jobs` shows its last " +
 			"error.$verdicts",
 	}
@@ -138,7 +138,7 @@ func loopOverdue() alert {
 		window:  grace,
 		wait:    minutes,
 		summary: "The background loop {{ $labels.loop }} of $deployment is overdue.",
-		description: "For at least $wait, the loop {{ $labels.loop }} of $deployment has been overdue. A due time " +
+		description: "For at least $for, the loop {{ $labels.loop }} of $deployment has been overdue. A due time " +
 			"has passed, and no successful pass is recorded for it.$verdicts$whoHasIt",
 	}
 }

@@ -116,16 +116,16 @@ func missing() alert {
 			or (`+indent(crashing())+")") + `)
 			# ONE_DATABASE: No replica is scraped, and one of several databases has lost its leader. It gets the label datname.
 			or (` + indent(lostLeader()) + `))
-			# PLANNED: The downtime is planned, or was within the last $wait.
-			unless on (deployment) max_over_time(background_leader_planned_downtime[$wait:$step]) == 1`,
+			# PLANNED: The downtime is planned, or was within the last $for.
+			unless on (deployment) max_over_time(background_leader_planned_downtime[$for:$step]) == 1`,
 		window:  "max(48 CI, 4 S)",
 		wait:    takeover,
 		summary: "No {{ if eq $value -1.0 }}lasting {{ end }}leader is seen " + subject + ".",
 		description: "{{ if eq $value -1.0 -}}\n" +
-			"For at least $wait, no leader of $election has lasted " + survival.text() + ". The leaders may keep crashing, " +
+			"For at least $for, no leader of $election has lasted " + survival.text() + ". The leaders may keep crashing, " +
 			"or the leader is new after an outage.\n" +
 			"{{- else -}}\n" +
-			"For at least $wait, no leader has been seen " + subject + ".\n" +
+			"For at least $for, no leader has been seen " + subject + ".\n" +
 			"  {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}$holder\n" +
 			"{{- end }}$waiting$failure",
 	}

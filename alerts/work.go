@@ -31,7 +31,7 @@ func workAlerts() []alert {
 			window:  "2 S + T + L",
 			wait:    stall,
 			summary: "A pass of the background loop {{ $labels.loop }} of $deployment hangs.",
-			description: "For at least $wait, {{ $value }} pass of the loop {{ $labels.loop }} has been running on " +
+			description: "For at least $for, {{ $value }} pass of the loop {{ $labels.loop }} has been running on " +
 				"{{ $labels.instance }}, $deployment, and no pass has ended. If that replica no longer leads, the work may " +
 				"run twice.$verdicts",
 		},
@@ -46,7 +46,7 @@ func workAlerts() []alert {
 			window:  "max(60 CI + S, 6 S)",
 			wait:    stall,
 			summary: "The worker {{ $labels.worker }} of $deployment keeps failing.",
-			description: "For at least $wait, the worker {{ $labels.worker }} of $deployment has not run for $window " +
+			description: "For at least $for, the worker {{ $labels.worker }} of $deployment has not run for $window " +
 				"without a failure.",
 		},
 		{
@@ -56,7 +56,7 @@ func workAlerts() []alert {
 			expr:     `max by (deployment, instance, worker) (last_over_time(plexsphere_worker_exhausted[$recent])) == 1`,
 			wait:     "max(3 S, 2 S + 2 T)",
 			summary:  "The worker {{ $labels.worker }} of $deployment has used up its restarts.",
-			description: "For at least $wait, plexsphere_worker_exhausted has been {{ $value }} for the worker " +
+			description: "For at least $for, plexsphere_worker_exhausted has been {{ $value }} for the worker " +
 				"{{ $labels.worker }} on {{ $labels.instance }}, $deployment. Unless the service uses package " +
 				"background or sets RetryExhausted, the worker stays down until you restart its process.",
 		},
