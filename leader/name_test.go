@@ -4,12 +4,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
 // leadAs runs a replica until the end of the test and waits until it leads.
@@ -91,5 +93,16 @@ func TestPostgresPoolerRemovesTheNameOfTheReplica(t *testing.T) {
 	}
 	if pid != backend || name != "" {
 		t.Errorf("backend %d has the application_name %q; want backend %d without one", pid, name, backend)
+	}
+}
+
+// The scripted server must take the name in the lock statement for text, as PostgreSQL does.
+func TestScriptedServerAcceptsAnyNameOfAReplica(t *testing.T) {
+	for _, name := range []string{"a; b", "it's; -- $key", "; SELECT pg_advisory_unlock(1); ", "greatest(a, 1)"} {
+		inBubble(t, func(t *testing.T, server *leadertest.Server) {
+			a := newReplica(t, server.Client("a").Pool(t), interval, func(c *leader.Config) { c.Name = name }).run(t)
+			synctest.Wait()
+			a.requireLeader(t)
+		})
 	}
 }

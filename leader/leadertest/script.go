@@ -61,7 +61,7 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 	if value, ok := s.answers[sql]; ok {
 		return oneValue(value)
 	}
-	if first, rest, ok := strings.Cut(sql, "; "); ok {
+	if first, rest, ok := cutStatement(sql); ok {
 		return append(sess.executeLocked(first), sess.executeLocked(rest)...)
 	}
 	switch {
@@ -116,6 +116,20 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 	default:
 		return []pgproto3.BackendMessage{failure("0A000", "leadertest: no answer is scripted for this statement: "+sql)}
 	}
+}
+
+// cutStatement cuts a message after its first statement. A semicolon in a string literal ends none.
+func cutStatement(sql string) (first, rest string, found bool) {
+	isQuoted := false
+	for i, c := range sql {
+		switch {
+		case c == '\'':
+			isQuoted = !isQuoted
+		case !isQuoted && strings.HasPrefix(sql[i:], "; "):
+			return sql[:i], sql[i+len("; "):], true
+		}
+	}
+	return sql, "", false
 }
 
 // electorStatementLocked runs the elector's lock statement and returns its outcome.
