@@ -23,9 +23,10 @@ func newMetrics(reg prometheus.Registerer) (metrics, error) {
 	const leads, waits = "plexsphere_background_leader", "plexsphere_background_leader_waiting"
 	const refused = "plexsphere_background_leader_refused_transactions_total"
 	const failed = "plexsphere_background_leader_failed_attempts_total"
+
 	var m metrics
-	var err, errWaits, errRefused, errFailed error
-	m.leads, err = register(reg, leads, prometheus.NewGauge(prometheus.GaugeOpts{
+	var errLeads, errWaits, errRefused, errFailed error
+	m.leads, errLeads = register(reg, leads, prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: leads,
 		Help: "1 while this replica leads the background work of its deployment, else 0.",
 	}))
@@ -41,16 +42,25 @@ func newMetrics(reg prometheus.Registerer) (metrics, error) {
 		Name: failed,
 		Help: "Checks in which this standby replica could not ask for the lock. A lock that is taken is no failure.",
 	}))
+
 	// A Registerer that takes only gauges and counters does without the times of terms.
 	m.terms, _ = register(reg, leads, newTermLog())
-	return m, errors.Join(err, errWaits, errRefused, errFailed)
+
+	err := errors.Join(errLeads, errWaits, errRefused, errFailed)
+	switch {
+	case err == nil:
+		return m, nil
+	case errLeads != nil && errWaits != nil && errRefused != nil && errFailed != nil: // only an elector has them all
+		return m, fmt.Errorf("%w (electors that share a Registerer must all have a Config.Election, or none)", err)
+	default:
+		return m, fmt.Errorf("%w (the elector publishes this metric, so remove your own)", err)
+	}
 }
 
 // register registers the metric, or returns the one that reg already has under that name.
 func register[M prometheus.Collector](reg prometheus.Registerer, name string, m M) (M, error) {
 	if err := metric.Share(reg, &m); err != nil {
-		return m, fmt.Errorf("register %s: %w "+
-			"(electors that share a Registerer must all have a Config.Election, or none)", name, err)
+		return m, fmt.Errorf("register %s: %w", name, err)
 	}
 	return m, nil
 }

@@ -77,6 +77,21 @@ func TestNewExplainsThatElectionsCannotShareRegistry(t *testing.T) {
 	})
 }
 
+// R16: A gauge of the service with the same name has nothing to do with elections. The error says what to do instead.
+func TestNewExplainsThatTheServiceMustNotRegisterTheGauge(t *testing.T) {
+	inBubble(t, func(t *testing.T, server *leadertest.Server) {
+		for _, election := range []string{"", "mail"} {
+			registry := prometheus.NewRegistry()
+			registry.MustRegister(prometheus.NewGauge(prometheus.GaugeOpts{Name: "plexsphere_background_leader", Help: "Ours."}))
+
+			_, err := leader.New(leader.Config{Pool: server.Client("a").Pool(t), Registerer: registry, Election: election})
+			if err == nil || !strings.Contains(err.Error(), "remove your own") || strings.Contains(err.Error(), "Election") {
+				t.Errorf("election %q: %v", election, err)
+			}
+		}
+	})
+}
+
 // Each log line of a named election has its name.
 func TestLogLinesOfNamedElectionHaveItsName(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
