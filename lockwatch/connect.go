@@ -66,7 +66,7 @@ func (w *Watcher) connect(ctx context.Context) (*connection, error) {
 	}
 	const inMemory = "SET LOCAL work_mem = '64MB'; " // else a large lock table goes through a temporary file
 	return &connection{
-		PgConn: conn, openedAt: time.Now(), settings: w.cfg.settings() + inMemory, statement: w.cfg.statement(),
+		PgConn: conn, openedAt: time.Now(), settings: w.cfg.settings() + inMemory, statement: w.cfg.statement(nil),
 	}, nil
 }
 

@@ -52,9 +52,9 @@ func optionalFunctions() []optional {
 }
 
 // withoutFunctions replaces the calls of the functions.
-func withoutFunctions(sql string, functions []optional) string {
+func withoutFunctions[SQL ~string](sql SQL, functions []optional) SQL {
 	for _, function := range functions {
-		sql = strings.ReplaceAll(sql, function.call, function.instead)
+		sql = SQL(strings.ReplaceAll(string(sql), function.call, function.instead))
 	}
 	return sql
 }
@@ -77,7 +77,9 @@ func (w *Watcher) findRefused(ctx context.Context, failure error) bool {
 	if slices.Equal(refused, w.conn.refused) {
 		return false
 	}
-	w.conn.refused, w.conn.statement = refused, withoutFunctions(w.cfg.statement(), refused)
+
+	w.conn.refused = refused
+	w.conn.statement = w.cfg.statement(refused)
 	w.transitions.logRefused(refused)
 	return true
 }

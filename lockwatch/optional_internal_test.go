@@ -68,3 +68,23 @@ func TestPollDoesWithoutFunctionsThatTheServerRefuses(t *testing.T) {
 		})
 	}
 }
+
+func TestNameOfADatabaseIsNeverTakenForARefusedFunction(t *testing.T) {
+	db := pgtest.On(t, pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"allow_system_table_mods": "on"}}))
+	conn := db.Connect(t)
+	for _, sql := range []string{
+		`CREATE DATABASE "pg_is_in_recovery()"`, fmt.Sprintf(refuse, "pg_is_in_recovery", "0A000"),
+	} {
+		if _, err := conn.Exec(t.Context(), sql); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	w := failing(t)
+	w.cfg.Locks[0].Databases = []string{"pg_is_in_recovery()"}
+	w.cfg.ConnConfig = func() (*pgx.ConnConfig, error) { return pgx.ParseConfig(db.DSN) }
+	defer w.disconnect()
+	if err := w.poll(t.Context()); err != nil {
+		t.Error(err)
+	}
+}

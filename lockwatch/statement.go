@@ -67,8 +67,8 @@ func (c Config) settings() string {
 	return sqlblock.Render(settingsSQL, sqlblock.Values{"milliseconds": milliseconds}) + " "
 }
 
-// statement returns the SQL that reads pg_locks, without its settings.
-func (c Config) statement() string {
+// statement returns the SQL that reads pg_locks, without its settings and without the refused functions.
+func (c Config) statement(refused []optional) string {
 	var classids, objids, barrierClassids []string
 	for _, lock := range c.Locks {
 		classid, objid, _ := lock.Key.Columns()
@@ -79,8 +79,9 @@ func (c Config) statement() string {
 		barrierClassids = append(barrierClassids, fmt.Sprint(barrierClassid))
 	}
 
-	return sqlblock.Render(pollSQL, sqlblock.Values{
-		"selectColumns":     selectColumns(new(row).columns()),
+	// The names of databases come last, because one could look like a call.
+	return sqlblock.Render(withoutFunctions(pollSQL, refused), sqlblock.Values{
+		"selectColumns":     withoutFunctions(selectColumns(new(row).columns()), refused),
 		"classids":          strings.Join(classids, ","),
 		"objids":            strings.Join(objids, ","),
 		"barrierClassids":   strings.Join(barrierClassids, ","),
