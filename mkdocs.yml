@@ -40,7 +40,6 @@ nav:
       - high-availability.md
       - troubleshooting.md
       - upgrade.md
-      - upgrade-older.md
       - support.md
   - Write jobs:
       - background.md

@@ -161,8 +161,8 @@ func TestConnectionStringsVerifyTheServer(t *testing.T) {
 	}
 }
 
-// The website's navigation leads to every page. Runbooks and decisions have pages that list them. Two pages only lead
-// on, because released programs name them.
+// The website's navigation leads to every page. Runbooks and decisions have pages that list them. Three pages only
+// lead on, because releases link to them.
 func TestNavigationOfTheWebsiteIsComplete(t *testing.T) {
 	config, err := os.ReadFile(filepath.Join(root, "mkdocs.yml"))
 	if err != nil {
@@ -171,7 +171,7 @@ func TestNavigationOfTheWebsiteIsComplete(t *testing.T) {
 	for document := range documents(t) {
 		page, isPage := strings.CutPrefix(document, "docs/")
 		isListed := strings.HasPrefix(page, "runbooks/") || strings.HasPrefix(page, "adr/0")
-		leadsOn := page == "handover.md" || page == "schedule-reference.md"
+		leadsOn := page == "handover.md" || page == "schedule-reference.md" || page == "upgrade-older.md"
 		entry := regexp.MustCompile(`(?m)^ +- (.*: )?` + regexp.QuoteMeta(page) + `$`)
 		if isPage && !isListed && !leadsOn && !entry.Match(config) {
 			t.Errorf("mkdocs.yml does not list %s", page)
