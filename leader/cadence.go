@@ -18,7 +18,7 @@ func (r *runner) nextCheck(due time.Time) time.Time {
 	}
 
 	next := due.Add(r.interval)
-	if r.state == stateStandby && r.route.behindPooler {
+	if r.state == stateStandby && r.route.refusedViaPooler {
 		next = due.Add(r.interval / 2)
 	}
 
@@ -40,10 +40,10 @@ func (r *runner) withCheckTimeout(grace context.Context) (context.Context, conte
 	return context.WithTimeoutCause(grace, r.interval, fmt.Errorf("no answer within one check interval (%v)", r.interval))
 }
 
-// listen waits on the lock session or on the listener, if there is one. It returns when that session ends or reports a
-// release, when the next check is due, when ctx ends, or when StepDown is called. It starts no goroutine, so that a
-// panic in a hook of the pool unwinds Run.
-func (r *runner) listen(ctx context.Context, due time.Time) (released bool, err error) {
+// waitForEvent waits on the lock session or on the listener, if there is one. It returns when that session ends or
+// reports a release, when the next check is due, when ctx ends, or when StepDown is called. It starts no goroutine, so
+// that a panic in a hook of the pool unwinds Run.
+func (r *runner) waitForEvent(ctx context.Context, due time.Time) (released bool, err error) {
 	wake, interrupt := context.WithDeadline(ctx, due)
 	defer interrupt()
 	r.elector.setInterrupt(interrupt)

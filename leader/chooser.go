@@ -40,7 +40,8 @@ type chooser struct {
 	spareTries int       // in this check
 }
 
-// first begins a check. A busy pool that has become empty may have been closed, and then the replica must not lead.
+// first begins a check, and returns the source for its first try. A busy pool that has become empty may have been
+// closed, and then the replica must not lead.
 func (c *chooser) first(now time.Time, poolIsEmpty bool) source {
 	c.spareTries = 0
 	if c.trouble == poolIsBusy && poolIsEmpty {
@@ -55,7 +56,7 @@ func (c *chooser) first(now time.Time, poolIsEmpty bool) source {
 
 func (c *chooser) avoidsPool(now time.Time) bool { return now.Before(c.avoidUntil) }
 
-// next returns what follows an attempt within the same check.
+// next records the result of a try, and returns what follows within the same check.
 func (c *chooser) next(now time.Time, last source, r result) (_ source, resetPool bool) {
 	switch last {
 	case fromPool:

@@ -20,14 +20,14 @@ func (e *Elector) WithDrain(stop context.Context, limit time.Duration) context.C
 	e.drains.Store(ctx, stop)
 	context.AfterFunc(stop, func() {
 		const pause = 5 * time.Millisecond
-		if e.passes.Load() > 0 && limit > 0 {
+		if e.doCalls.Load() > 0 && limit > 0 {
 			e.logger.InfoContext(ctx, "background leader waits for its work before it stops", slog.Duration("limit", limit),
 				slog.Any("work", e.runningWork()))
 		}
-		for end := time.Now().Add(limit); e.passes.Load() > 0 && time.Now().Before(end); {
+		for end := time.Now().Add(limit); e.doCalls.Load() > 0 && time.Now().Before(end); {
 			time.Sleep(pause)
 		}
-		if e.passes.Load() > 0 {
+		if e.doCalls.Load() > 0 {
 			e.logger.WarnContext(ctx, "background leader stops before its work has finished", slog.Duration("limit", limit),
 				slog.Any("work", e.runningWork()))
 		}
@@ -53,15 +53,15 @@ func (e *Elector) runningWork() (names []string) {
 	return slices.Compact(names)
 }
 
-// beginPass counts a call of Do. During a drain it returns false instead, unless the call is a part of another.
-func (e *Elector) beginPass(isPart bool) bool {
+// beginDoCall counts a call of Do. During a drain it returns false instead, unless the call is part of another.
+func (e *Elector) beginDoCall(isPart bool) bool {
 	if !isPart && e.isDraining() {
 		return false
 	}
 
-	e.passes.Add(1)
+	e.doCalls.Add(1)
 	if !isPart && e.isDraining() { // a drain that began just now may have missed the count
-		e.passes.Add(-1)
+		e.doCalls.Add(-1)
 		return false
 	}
 	return true

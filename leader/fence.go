@@ -15,7 +15,7 @@ import (
 // The number is the time on the server when the leader got the lock, in microseconds since 1970. It rises across
 // restarts and failovers, unless the clock of the server goes back or that of the new server is behind.
 func (e *Elector) Fence() (uint64, bool) {
-	if t := e.confirmTerm(); t != nil {
+	if t := e.currentOrExpire(); t != nil {
 		return t.Number, true
 	}
 	return 0, false

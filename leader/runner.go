@@ -22,7 +22,7 @@ type runner struct {
 	// Only election.go changes these.
 	state      state
 	held       *session // the lock session, which only Run uses; nil on a standby
-	lastNumber uint64   // of the last term of this replica
+	lastNumber uint64   // of this replica's last term; users know a term's number as its fence
 
 	// For getting the lock.
 	chooser        chooser

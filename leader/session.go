@@ -106,7 +106,8 @@ func (s *session) ask(bounded context.Context, statement string) (string, error)
 	return oneValue(safesql.Query(bounded, s.conn, statement))
 }
 
-// askQualified is ask for the statements that say so.
+// askQualified is like ask, but does not set search_path first, because SET can tie a pooler's client to its backend.
+// The statement must name the schema of each function.
 func (s *session) askQualified(bounded context.Context, statement string) (string, error) {
 	return oneValue(safesql.QueryQualified(bounded, s.conn, statement))
 }

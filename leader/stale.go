@@ -10,8 +10,8 @@ import (
 // check at least every two. After four, the server releases the lock of a silent session; see orphanBoundMillis.
 const staleIntervals = 3
 
-// confirmTerm returns the current term, or nil on a standby. If the term is stale, confirmTerm ends it and returns nil.
-func (e *Elector) confirmTerm() *term {
+// currentOrExpire returns the current term, or nil if there is none. If the term is stale, it ends it and returns nil.
+func (e *Elector) currentOrExpire() *term {
 	t := e.current.Load()
 	if t == nil || !e.isStale(*t.checked.Load()) {
 		return t

@@ -19,7 +19,8 @@ func (s statements) lock(poolerStep string, atLeast uint64) string {
 
 		  -- The lock is granted. This branch makes three settings, and never applies: set_config does not return NULL.
 		  WHEN
-		    -- 1. End the session if the leader falls silent. The lock never exists without this bound.
+		    -- 1. End the session if the leader falls silent. If a later step fails, the lock stays without this
+		    --    setting, so askForLock closes the session after any error.
 		    set_config('idle_session_timeout', '$orphanBound', false) IS NULL
 
 		    -- 2. Add the replica's name, as in shop-api/api-7d9f-x2x, unless it is already there.

@@ -25,7 +25,8 @@ const asLogin sqlblock.Block = `
 const inThisDatabase = `locktype = 'advisory' AND granted ` +
 	`AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`
 
-// begin answers whether the term of the session that has the lock can begin.
+// begin answers whether the term of the session that has the lock can begin. On the way, it exchanges the leader lock
+// for a shared one, and back. So close the session after any answer other than free, leftovers or blocked.
 func (s statements) begin(number uint64) string {
 	const sql = readsLocks + `
 		SELECT CASE

@@ -17,13 +17,13 @@ var ErrLeadershipLost = guardtx.ErrLeadershipLost
 // term is one period of leadership without interruption.
 type term struct {
 	termctx.Term
-	pass     termctx.Term              // a copy, by whose address Do knows its own contexts
-	checked  atomic.Pointer[time.Time] // when the last good check was sent
-	watchdog *time.Timer               // ends the term once it is stale
-	hasRun   atomic.Bool               // Do has called a function
-	hasEnded atomic.Bool               // such a function has returned, and Failed says how
-	logEnd   func()                    // records the end in the metrics
-	contexts map[*termContext]struct{} // guarded by Elector.mu
+	forDo        termctx.Term              // a copy, by whose address Do knows its own contexts
+	checked      atomic.Pointer[time.Time] // when the last good check was sent
+	watchdog     *time.Timer               // ends the term once it is stale
+	workStarted  atomic.Bool               // Do has called a function
+	workReturned atomic.Bool               // such a function has returned, and Failed says how
+	logEnd       func()                    // records the end in the metrics
+	contexts     map[*termContext]struct{} // guarded by Elector.mu
 }
 
 // termContext is a context that ends with the term.
@@ -32,9 +32,8 @@ type termContext struct {
 	work   string // the loop or job whose call of Do this is, or nothing
 }
 
-// startTerm makes the replica the leader and returns true. It returns false if ctx, Run's context, has ended, if a
-// step-down is pending, or if the process was paused for so long that the grant is stale. Only Run calls it, and only
-// on a standby.
+// startTerm lets the work run, and returns true. It returns false if ctx, Run's context, has ended, if a step-down is
+// pending, or if the process was paused for so long that the grant is stale. Only Run calls it, when there is no term.
 func (e *Elector) startTerm(ctx context.Context, s *session, sent time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -79,12 +78,12 @@ func (e *Elector) newTerm(s *session) *term {
 		}
 	}
 
-	t.pass = t.Term
+	t.forDo = t.Term
 	return t
 }
 
-// endTerm makes the replica a standby. When it returns, every context of the term has ended, even if another goroutine
-// ended the term at the same time.
+// endTerm stops the work, but leaves the lock and the state to Run. When it returns, every context of the term has
+// ended, even if another goroutine ended the term at the same time.
 func (e *Elector) endTerm() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 // Otherwise it returns why the lock is lost. During a stop or a step-down it returns neither.
 func (r *runner) verify(ctx, bounded context.Context) (*term, error) {
 	sent := time.Now()
-	t := r.elector.confirmTerm()
+	t := r.elector.currentOrExpire()
 	if t == nil { // another goroutine has ended the term since the last check
 		switch {
 		case r.elector.stopping(ctx):

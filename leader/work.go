@@ -12,7 +12,7 @@ import (
 // [context.Cause] returns [ErrLeadershipLost]. On a standby Term returns false and a context that has already ended,
 // with the same cause. Always call the cancel function. Safe for concurrent use.
 func (e *Elector) Term(parent context.Context) (context.Context, context.CancelFunc, bool) {
-	if t := e.confirmTerm(); t != nil {
+	if t := e.currentOrExpire(); t != nil {
 		if ctx, leave, ok := e.join(termctx.With(parent, &t.Term), t); ok {
 			return ctx, leave, true
 		}
@@ -58,40 +58,41 @@ func (e *Elector) nextTerm() <-chan struct{} {
 //   - (false, nil) and an INFO log line: the replica stopped leading before fn returned. Do drops fn's error, because a
 //     lost term is no failure of the work. If ctx has ended too, Do returns (true, err) instead.
 func (e *Elector) Do(ctx context.Context, fn func(context.Context) error) (bool, error) {
-	t := e.confirmTerm()
+	t := e.currentOrExpire()
 	if t == nil {
 		return false, nil
 	}
 
-	mayRun := e.beginPass(termctx.From(ctx) == &t.pass)
+	mayRun := e.beginDoCall(termctx.From(ctx) == &t.forDo)
 	if !mayRun {
 		return false, nil
 	}
-	defer e.passes.Add(-1)
+	defer e.doCalls.Add(-1)
 
-	termCtx, leave, ok := e.join(termctx.With(ctx, &t.pass), t)
+	termCtx, leave, ok := e.join(termctx.With(ctx, &t.forDo), t)
 	if !ok {
 		return false, nil
 	}
 	defer leave()
 
-	t.hasRun.Store(true)
+	t.workStarted.Store(true)
 	err := fn(termCtx)
 	if err != nil {
 		t.NoteFailure()
 	}
-	t.hasEnded.Store(true)
+	t.workReturned.Store(true)
 
-	if e.confirmTerm() != t && ctx.Err() == nil {
+	if e.currentOrExpire() != t && ctx.Err() == nil {
 		e.logger.InfoContext(ctx, "background leader work cut short by a demotion", slog.Any("error", err))
 		return false, nil
 	}
 	return true, err
 }
 
-// IsLeader reports whether the replica leads, according to its checks in the last three CheckIntervals. It reads
-// the clock, but asks no server and allocates no memory. Safe for concurrent use.
-func (e *Elector) IsLeader() bool { return e.confirmTerm() != nil }
+// IsLeader reports whether the replica leads, according to its checks in the last three CheckIntervals. If they
+// are older, the term ends. IsLeader reads the clock, but asks no server and allocates no memory. Safe for concurrent
+// use.
+func (e *Elector) IsLeader() bool { return e.currentOrExpire() != nil }
 
 // join returns a child of parent that also ends with t. It returns false if t has ended.
 func (e *Elector) join(parent context.Context, t *term) (context.Context, context.CancelFunc, bool) {
@@ -103,7 +104,7 @@ func (e *Elector) join(parent context.Context, t *term) (context.Context, contex
 
 	ctx, cancel := context.WithCancelCause(parent)
 	m := &termContext{cancel: cancel}
-	if termctx.From(parent) == &t.pass {
+	if termctx.From(parent) == &t.forDo {
 		m.work = termctx.WorkOf(parent)
 	}
 	t.contexts[m] = struct{}{}
