@@ -7,17 +7,19 @@
 //	if err != nil {
 //		return err
 //	}
-//	go elector.Run(ctx)
+//	var election sync.WaitGroup
+//	election.Go(func() { elector.Run(ctx) })
+//	defer election.Wait() // until ctx has ended and the lock is released
 //
 //	// Whenever work is due. On a standby, Do returns false and does not call the function.
 //	ran, err := elector.Do(ctx, func(term context.Context) error {
-//		return sendReminders(term)
+//		return leader.BeginFunc(term, pool, writeInvoices)
 //	})
 //
 // The time in which a replica leads is its term.
 //
 //   - [Elector.Run] takes part in the election until its context ends. Once per [Config.CheckInterval], a standby tries
-//     the lock and the leader verifies it. Wait for Run to return before you exit, so that it can release the lock.
+//     the lock and the leader verifies it.
 //   - [Elector.Do] runs one unit of work if the replica leads, with a context that ends with the term.
 //   - [Elector.Term] returns such a context for work that sets its own pace. [Elector.Wait] blocks until there is one.
 //   - [Elector.IsLeader] reports whether the replica leads, without a query.

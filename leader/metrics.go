@@ -1,7 +1,7 @@
 package leader
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -46,14 +46,14 @@ func newMetrics(reg prometheus.Registerer) (metrics, error) {
 	// A Registerer that takes only gauges and counters does without the times of terms.
 	m.terms, _ = register(reg, leads, newTermLog())
 
-	err := errors.Join(errLeads, errWaits, errRefused, errFailed)
+	err := cmp.Or(errLeads, errWaits, errRefused, errFailed)
 	switch {
 	case err == nil:
 		return m, nil
 	case errLeads != nil && errWaits != nil && errRefused != nil && errFailed != nil: // only an elector has them all
 		return m, fmt.Errorf("%w (electors that share a Registerer must all have a Config.Election, or none)", err)
 	default:
-		return m, fmt.Errorf("%w (the elector publishes this metric, so remove your own)", err)
+		return m, fmt.Errorf("%w (the elector publishes this metric, so remove your own from the code)", err)
 	}
 }
 

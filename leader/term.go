@@ -11,7 +11,8 @@ import (
 )
 
 // ErrLeadershipLost is the cause of every context of a term that has ended, for whatever reason: a failed check, a
-// pool that cannot work, a step-down, a panic in Run, or a normal stop. Read it with [context.Cause].
+// pool that cannot work, a step-down, a panic in Run, or a normal stop. Read it with [context.Cause]. If its parent
+// ends first, a context has the cause of that parent instead.
 var ErrLeadershipLost = guardtx.ErrLeadershipLost
 
 // term is one period of leadership without interruption.
