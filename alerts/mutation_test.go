@@ -78,15 +78,15 @@ func survivors(t *testing.T, alert string, mutants []mutant, expected int) map[i
 	}
 
 	dir := t.TempDir()
-	if out, err := rig.Promtool(t, "check", "rules", writeMutants(t, dir, mutants, alive)); err != nil {
+	if out, err := rig.Promtool(t, "check", "rules", writeMutants(t, dir, mutants, alive, true)); err != nil {
 		removeDetected(out)
 	}
 
 	// A test ends early if a rule cannot be evaluated. So a failed suite runs again if too many mutants are left.
 	suites := smallSuites(t, alert)
 	for i, firstRuns := 0, len(suites); i < len(suites) && (i < firstRuns || len(alive) > expected); i++ {
-		writeMutants(t, dir, mutants, alive)
-		out, err := rig.Promtool(t, "test", "rules", writeTests(t, dir, suites[i], alert, alive))
+		writeMutants(t, dir, mutants, alive, suites[i].readsTexts)
+		out, err := rig.Promtool(t, "test", "rules", writeTests(t, dir, suites[i].content, alert, alive))
 		if err == nil {
 			continue
 		}
@@ -101,45 +101,63 @@ func survivors(t *testing.T, alert string, mutants []mutant, expected int) map[i
 	return alive
 }
 
+// smallSuite is a test file with one test.
+type smallSuite struct {
+	content    []byte
+	readsTexts bool // it compares annotations
+	cost       int  // only for sorting
+}
+
 // smallSuites splits the tests of the alert, so that later tests run without the mutants that earlier ones detected.
-func smallSuites(t *testing.T, alert string) (suites [][]byte) {
+// The slow ones come last: those that read texts, and then those that look back for hours.
+func smallSuites(t *testing.T, alert string) (suites []smallSuite) {
 	t.Helper()
 	for _, file := range testFiles(t, alert) {
 		var suite map[string]any
 		if err := yaml.Unmarshal([]byte(readFile(t, file)), &suite); err != nil {
 			t.Fatal(err)
 		}
-		for tests := range slices.Chunk(suite["tests"].([]any), 3) {
-			suite["tests"] = tests
+
+		for _, test := range suite["tests"].([]any) {
+			suite["tests"] = []any{test}
 			content, err := yaml.Marshal(suite)
 			if err != nil {
 				t.Fatal(err)
 			}
-			suites = append(suites, content)
+
+			small := smallSuite{content: content, readsTexts: test.(map[string]any)["alert_rule_test"] != nil}
+			switch {
+			case strings.Contains(file, ".lookback."):
+				small.cost = 2
+			case small.readsTexts:
+				small.cost = 1
+			}
+			suites = append(suites, small)
 		}
 	}
+
+	slices.SortStableFunc(suites, func(a, b smallSuite) int { return a.cost - b.cost })
 	return suites
 }
 
-func writeMutants(t *testing.T, dir string, mutants []mutant, alive map[int]bool) string {
+func writeMutants(t *testing.T, dir string, mutants []mutant, alive map[int]bool, withTexts bool) string {
 	t.Helper()
 	alert := mutants[0].rule.Alert
 	needed := rulesFor(t, alerts.Params{}, readFile(t, testFiles(t, alert)[0]))
-	needed = slices.DeleteFunc(needed, func(r shippedRule) bool { return r.Alert == alert })
-	group := shippedGroup{Name: "mutated", Rules: needed}
+	rules := slices.DeleteFunc(needed, func(r shippedRule) bool { return r.Alert == alert })
 	for _, i := range slices.Sorted(maps.Keys(alive)) {
 		rule := mutants[i].rule
 		rule.Alert += "__" + strconv.Itoa(i)
 		rule.Expr = strings.ReplaceAll(rule.Expr, alert, rule.Alert)
 		rule.Expr = strings.TrimSpace(rule.Expr) // yaml.v3 cannot write a multi-line text that begins with a space
-		group.Rules = append(group.Rules, rule)
+		rules = append(rules, rule)
 	}
-	content, err := yaml.Marshal(shippedFile{[]shippedGroup{group}})
-	if err != nil {
-		t.Fatal(err)
+	content := ruleFile(t, rules)
+	if !withTexts {
+		content = withoutTexts(t, content)
 	}
 	path := filepath.Join(dir, shipped)
-	if err := os.WriteFile(path, content, 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return path

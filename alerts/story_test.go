@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"gopkg.in/yaml.v3"
+
 	"github.com/plexsphere/leader-exporter/alerts"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
@@ -34,7 +36,7 @@ type story struct {
 type ruler struct {
 	alerts.Params
 	evaluation int
-	only       string        // the alerts to load; empty means the unchanged file
+	only       string        // the alerts to load; empty means all
 	release    string        // whose rules to load instead
 	instead    []shippedRule // or these
 	stateless  bool          // without recording rules, and as if the ruler did not see ALERTS
@@ -80,6 +82,7 @@ func (r ruler) tell(t *testing.T, end int, stories []story) {
 			t.Fatal("a recording rule is left")
 		}
 	}
+	rules = withoutTexts(t, rules)
 	evaluation, order := r.evaluation, ""
 	for _, group := range slices.Concat(parseGroups(t, rules), parseGroups(t, checks)) {
 		order += group.Name + ","
@@ -106,6 +109,24 @@ func (r ruler) tell(t *testing.T, end int, stories []story) {
 	if out, err := rig.Tool(t, args[0], args[1:]...); err != nil {
 		t.Errorf("%v\n%.6000s", err, out)
 	}
+}
+
+// withoutTexts removes the annotations from a rule file. They run queries for each active alert in each evaluation,
+// which takes longer than the rule itself.
+func withoutTexts(t *testing.T, rules string) string {
+	t.Helper()
+	groups := parseGroups(t, rules)
+	for _, group := range groups {
+		for i := range group.Rules {
+			group.Rules[i].Annotations = nil
+		}
+	}
+
+	content, err := yaml.Marshal(shippedFile{groups})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
 }
 
 func (r ruler) testCase(t *testing.T, end int, stories []story) string {
