@@ -34,13 +34,13 @@ together = $(TIMED) $(MAKE) -j 2 --output-sync=target $1
 
 # --- What runs when ---
 #
-# Most tests wait for servers and leave the processors idle. So a part that only computes runs behind them. Parts that
-# measure times run alone. What fails soonest comes first.
+# Most tests wait for servers and leave a processor idle. So a part that only computes runs behind them. Parts that
+# measure times run beside nothing else. What fails soonest comes first.
 
 ##@ Long tests
 
 # Each stage needs only "make setup" before it. The GitHub workflow runs each in a job of its own.
-LONG_STAGES = test-faults-and-rules test-versions-and-plugin test-shipping test-pages test-episodes test-load
+LONG_STAGES = test-faults-and-rules test-versions-and-plugin test-shipping test-programs test-alerts test-stress
 
 .PHONY: test-long test-setup test-long-setup
 test-long: ## Run the long tests: faults, chaos, load, alerts, the plugin, PostgreSQL 14 and 18
@@ -60,13 +60,13 @@ STRICT_PARTS = test-unit test-manifests test-vet test-dev
 test-quick:
 	+@$(TIMED) $(MAKE) -j 2 $(STRICT_PARTS) test-queries
 
-# Each of these takes one processor. So the other stays free for the faults, and takes the next part when they end.
-COMPUTING = test-mutants-behind test-stories-behind test-rules-3-behind test-simulated-behind
-$(COMPUTING): export GOMAXPROCS = 1
+# Each of these takes one processor, so the other stays free for the part in front of it.
+COMPUTING = test-stories test-simulated test-rules-3 test-fleet test-mutants
+$(COMPUTING:%=%-behind): export GOMAXPROCS = 1
 
 .PHONY: test-faults-and-rules all-faults
 test-faults-and-rules:
-	+@$(call together,all-faults $(COMPUTING))
+	+@$(call together,all-faults test-stories-behind test-simulated-behind)
 
 all-faults:
 	+@$(call in_order,test-faults test-chaos test-ha)
@@ -74,7 +74,7 @@ all-faults:
 
 .PHONY: test-versions-and-plugin all-versions
 test-versions-and-plugin:
-	+@$(call together,all-versions test-plugin-behind)
+	+@$(call together,all-versions test-plugin)
 
 all-versions:
 	+@$(call in_order,test-matrix test-oldest)
@@ -87,7 +87,20 @@ all-packing:
 	+@$(call in_order,test-release test-packages)
 
 all-comparing:
-	+@$(call in_order,test-compat test-bench test-fleet)
+	+@$(call in_order,test-compat test-bench)
+
+.PHONY: test-programs test-alerts all-alerts test-stress
+test-programs:
+	+@$(call together,test-programs-root test-programs-dev)
+
+test-alerts:
+	+@$(call together,all-alerts test-rules-3-behind test-fleet-behind)
+
+all-alerts:
+	+@$(call in_order,test-pages test-episodes)
+
+test-stress:
+	+@$(call together,test-load test-mutants-behind)
 
 # --- The parts ---
 
@@ -144,7 +157,6 @@ test-ha: ## Inject ROUNDS (3) faults into a failover cluster of Patroni, with SE
 		$(GO) -C dev/e2e/hacluster $(LONG) -timeout 0 -v -run '^TestHA'
 
 .PHONY: test-rules test-mutants test-stories test-rules-3
-# Both run on promtool. As one part, they would keep one processor busy long after the other has finished.
 test-rules: test-mutants test-stories
 
 test-mutants:
@@ -163,23 +175,28 @@ test-rules-3: ## Run the tests of the alert rules on the engine of Prometheus 3
 	@LEADER_EXPORTER_PROMETHEUS_3=$(CURDIR)/bin/prometheus3.test dev/tools/timed.sh "$@ stories" \
 		$(GO) $(LONG) -timeout 30m -run '^TestLong' ./alerts
 
-.PHONY: test-pages test-episodes test-load test-fleet
-# Inject a fault into each of a dozen deployments and check that only the right alerts fire. Also run the long tests
-# that no other part has. Beside a compiler, the many replicas cannot connect to PostgreSQL within half a second.
-test-pages:
+.PHONY: test-programs-root test-programs-dev test-pages test-episodes test-load test-fleet
+# The long tests that no other part has. They run the demo, the exporter and the examples.
+test-programs-root:
 	@$(TIMED) $(GO) $(LONG) -p 1 -v -run '^Test(Pages|Long)' \
 		$(filter-out ./alerts $(WAITING),$(call folders_with,Pages|Long))
-	@dev/tools/timed.sh "$@ in dev" $(GO) -C dev $(LONG) -p 1 -v -run '^Test(Pages|Long)' \
-		$(call folders_with,Pages|Long,dev)
 
-# The lengths are measured in a run of their own. On busy processors, the exporter polls less often than they need.
+test-programs-dev:
+	@$(TIMED) $(GO) -C dev $(LONG) -p 1 -v -run '^TestLong' $(call folders_with,Long,dev)
+
+# Inject a fault into each of a dozen deployments and check that only the right alerts fire. Beside a compiler of the
+# same priority, the many replicas cannot connect to PostgreSQL within half a second.
+test-pages:
+	@$(TIMED) $(GO) -C dev $(LONG) -p 1 -v -run '^TestPages' $(call folders_with,Pages,dev)
+
+# The lengths are measured last, in a separate run. On busy processors, the exporter polls less often than they need.
 EPISODES = $(GO) -C dev/e2e/scenarios $(LONG) -timeout 20m -v
 LENGTHS = '^TestEpisodesAreFlagged'
 
 test-episodes: ## Inject gaps, overlaps and crashes, and print what the alerts say about each
 	@dev/tools/setup.sh go postgresql prometheus alertmanager
-	@dev/tools/timed.sh "$@ lengths" $(EPISODES) -run $(LENGTHS)
 	@dev/tools/timed.sh "$@ others" $(EPISODES) -parallel 2 -run '^TestEpisodes' -skip $(LENGTHS)
+	@dev/tools/timed.sh "$@ lengths" $(EPISODES) -run $(LENGTHS)
 
 # Load tests would delay the election in other tests.
 test-load:
@@ -197,6 +214,8 @@ PG_MAJORS ?= 14 18
 MATRIX_PACKAGES = ./collector ./internal/testing/pgserver/... ./leader/... ./lockwatch ./schedule
 # To include the long tests: make test-matrix MATRIX_FLAGS='-tags long'
 MATRIX_FLAGS =
+# test-programs runs the guard in turns with each release. Only ALL_ROUNDS repeats that on each version.
+MATRIX_GUARD = TestLongGuard$(if $(ALL_ROUNDS),,LetsNo)
 
 # "make test-strict" has run the same code with the race detector.
 test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
@@ -205,7 +224,7 @@ test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
 		"$$bin/postgres" --version; \
 		export LEADER_EXPORTER_PG_BIN=$$bin LEADER_EXPORTER_PG_MAJOR=$$major; \
 		dev/tools/timed.sh "$@ on $$major" $(GO) $(TEST) -parallel 4 -shuffle=on $(MATRIX_FLAGS) $(MATRIX_PACKAGES); \
-		dev/tools/timed.sh "$@ on $$major: the guard" $(GO) -C dev $(LONG) -run '^TestLongGuard' ./proof; \
+		dev/tools/timed.sh "$@ on $$major: the guard" $(GO) -C dev $(LONG) -run '^$(MATRIX_GUARD)' ./proof; \
 	done
 
 # The oldest versions with which a service can use the libraries, through replace. docs/install.md names them.

@@ -26,9 +26,9 @@ jobs:
           - test-faults-and-rules
           - test-versions-and-plugin
           - test-shipping
-          - test-pages
-          - test-episodes
-          - test-load
+          - test-programs
+          - test-alerts
+          - test-stress
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # As root on Debian, make installs the other programs that the tests need. Some tests create namespaces, and
