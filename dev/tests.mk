@@ -26,8 +26,8 @@ folders_with = $(shell cd ./$2 && grep -rlE --include='*_test.go' --exclude-dir=
 
 # Runs the parts one after another, also with -j.
 in_order = set -e; for part in $1; do $(MAKE) $$part; done
-# Runs two parts at a time. When one ends, the next in the list starts.
-together = $(TIMED) $(MAKE) -j 2 --output-sync=target $1
+# Runs two parts at a time, or as many as a second argument says. When one ends, the next in the list starts.
+together = $(TIMED) $(MAKE) -j $(or $2,2) --output-sync=target $1
 # Runs a part with the lowest priority.
 %-behind:
 	@nice -n 19 $(MAKE) $*
@@ -35,7 +35,7 @@ together = $(TIMED) $(MAKE) -j 2 --output-sync=target $1
 # --- What runs when ---
 #
 # Most tests wait for servers and leave a processor idle. So a part that only computes runs behind them. Parts that
-# measure times run beside nothing else. What fails soonest comes first.
+# measure times never run beside a compiler of the same priority. What fails soonest comes first.
 
 ##@ Long tests
 
@@ -89,15 +89,12 @@ all-packing:
 all-comparing:
 	+@$(call in_order,test-compat test-bench)
 
-.PHONY: test-programs test-alerts all-alerts test-stress
+.PHONY: test-programs test-alerts test-stress
 test-programs:
-	+@$(call together,test-programs-root test-programs-dev)
+	+@$(call together,test-programs-root test-programs-dev test-fleet-behind,3)
 
 test-alerts:
-	+@$(call together,all-alerts test-rules-3-behind test-fleet-behind)
-
-all-alerts:
-	+@$(call in_order,test-pages test-episodes)
+	+@$(call together,test-pages test-episodes test-rules-3-behind,3)
 
 test-stress:
 	+@$(call together,test-load test-mutants-behind)
