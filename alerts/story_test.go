@@ -185,10 +185,19 @@ func randomFor(name string) *rand.Rand {
 	return rand.New(rand.NewChaCha8(seed))
 }
 
-// atEachInterval runs the test for the scrape intervals that the shipped file covers.
+// atEachInterval runs the test for the scrape intervals that the shipped file covers. With -short, each of the two
+// engines takes half of them.
 func atEachInterval(t *testing.T, test func(t *testing.T, interval int)) {
 	t.Parallel()
-	for _, interval := range []int{5, 15, 30, 60} {
+	intervals := []int{5, 15, 30, 60}
+	switch {
+	case testing.Short() && os.Getenv(engine3) != "":
+		intervals = []int{5, 30}
+	case testing.Short():
+		intervals = []int{15, 60}
+	}
+
+	for _, interval := range intervals {
 		t.Run(fmt.Sprint(interval, "s"), func(t *testing.T) {
 			t.Parallel()
 			test(t, interval)
