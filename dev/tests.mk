@@ -40,7 +40,7 @@ together = $(TIMED) $(MAKE) -j $(or $2,2) --output-sync=target $1
 ##@ Long tests
 
 # Each stage needs only "make setup" before it. The GitHub workflow runs each in a job of its own.
-LONG_STAGES = test-faults-and-rules test-versions-and-plugin test-shipping test-programs test-alerts test-stress
+LONG_STAGES = test-faults-and-rules test-builds test-programs test-alerts test-stress
 
 .PHONY: test-long test-setup test-long-setup
 test-long: ## Run the long tests: faults, chaos, load, alerts, the plugin, PostgreSQL 14 and 18
@@ -66,22 +66,19 @@ $(COMPUTING:%=%-behind): export GOMAXPROCS = 1
 
 .PHONY: test-faults-and-rules all-faults
 test-faults-and-rules:
-	+@$(call together,all-faults test-stories-behind test-simulated-behind)
+	+@$(call together,all-faults test-stories-behind test-mutants-behind)
 
 all-faults:
 	+@$(call in_order,test-faults test-chaos test-ha)
 	+@$(call together,test-soak test-waiting)
 
-.PHONY: test-versions-and-plugin all-versions
-test-versions-and-plugin:
-	+@$(call together,all-versions test-plugin)
+# These keep both processors busy. The release reuses the packages that the plugin's tests have installed.
+.PHONY: test-builds all-versions all-packing all-comparing
+test-builds:
+	+@$(call together,test-plugin all-versions all-packing all-comparing)
 
 all-versions:
 	+@$(call in_order,test-matrix test-oldest)
-
-.PHONY: test-shipping all-packing all-comparing
-test-shipping:
-	+@$(call together,all-packing all-comparing)
 
 all-packing:
 	+@$(call in_order,test-release test-packages)
@@ -97,7 +94,7 @@ test-alerts:
 	+@$(call together,test-pages test-episodes test-rules-3-behind,3)
 
 test-stress:
-	+@$(call together,test-load test-mutants-behind)
+	+@$(call together,test-load test-simulated-behind)
 
 # --- The parts ---
 
@@ -110,8 +107,9 @@ test-vet:
 test-manifests:
 	@$(TIMED) dev/tools/manifests.sh check
 
-# The quick tests of these packages keep promtool busy. test-unit does not repeat them with the race detector.
-QUERIES = ./alerts ./dashboards
+# The quick tests of these packages only compute, most with promtool. test-unit does not repeat them with the race
+# detector.
+QUERIES = ./alerts ./dashboards ./internal/calendar
 
 test-unit:
 	@CGO_ENABLED=1 $(TIMED) $(GO) $(TEST) $(RACE) -parallel 3 -shuffle=on \

@@ -24,8 +24,7 @@ jobs:
           - test-strict
           - lint
           - test-faults-and-rules
-          - test-versions-and-plugin
-          - test-shipping
+          - test-builds
           - test-programs
           - test-alerts
           - test-stress
