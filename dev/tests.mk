@@ -34,8 +34,8 @@ together = $(TIMED) $(MAKE) -j $(or $2,2) --output-sync=target $1
 
 # --- What runs when ---
 #
-# Most tests wait for servers and leave a processor idle. So a part that only computes runs behind them. Parts that
-# measure times never run beside a compiler of the same priority. What fails soonest comes first.
+# Most tests wait for servers and leave a processor idle. So a part that only computes runs behind them. The parts
+# that compile most share a stage, test-builds, so that they delay no timed test. What fails soonest comes first.
 
 ##@ Long tests
 
@@ -184,7 +184,7 @@ test-programs-dev:
 test-pages:
 	@$(TIMED) $(GO) -C dev $(LONG) -p 1 -v -run '^TestPages' $(call folders_with,Pages,dev)
 
-# The lengths are measured last, in a separate run. On busy processors, the exporter polls less often than they need.
+# The lengths need frequent polls, which busy processors delay. So they are measured after the other episodes.
 EPISODES = $(GO) -C dev/e2e/scenarios $(LONG) -timeout 20m -v
 LENGTHS = '^TestEpisodesAreFlagged'
 
