@@ -98,7 +98,7 @@ func TestEveryRuleHasATest(t *testing.T) {
 	}
 }
 
-// The letter I is for the invariants in each package's own comment.
+// The letter I is for the invariants, which each package lists in its own source.
 func TestEveryCitedRuleExistsAndConcernsItsTest(t *testing.T) {
 	ids := idsOf(t, "")
 	runsLoops := regexp.MustCompile(`^` + root + `/(loop|background|schedule|internal/(catch|demo))/`)
