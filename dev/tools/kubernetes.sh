@@ -2,17 +2,15 @@
 # Usage: dev/tools/kubernetes.sh [helm]
 #
 # Installs kube-apiserver, etcd, kubectl, Helm and Kustomize from conda-forge, and prints their folder. It has the
-# programs in bin/, and the resource definitions of the Prometheus Operator in crds/. Later calls use the installed
-# files. With the argument helm, it installs only Helm.
+# programs in bin/. Later calls use the installed files. With the argument helm, it installs only Helm.
 set -eu
 
 kubernetes=1.34
 helm=4.2
 kustomize=5.8
-operator=v0.93.1
 
 tools=$(cd "$(dirname "$0")" && pwd -P)
-folder=$(cd "$tools/../.." && pwd -P)/.cache/kubernetes/$kubernetes-$helm-$kustomize-$operator
+folder=$(cd "$tools/../.." && pwd -P)/.cache/kubernetes/$kubernetes-$helm-$kustomize
 install=install
 if [ "${1-}" = helm ]; then
 	folder=$(dirname "$folder")/helm-$helm install=install_helm
@@ -20,18 +18,12 @@ fi
 
 # The file "complete" is written last, so that an interrupted installation starts again.
 install() {
-	"$tools/setup.sh" go micromamba
+	"$tools/setup.sh" micromamba
 	echo "kubernetes: installing Kubernetes $kubernetes, Helm $helm and Kustomize $kustomize from conda-forge"
 	rm -rf "$folder"
 	micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge \
 		"kubernetes-server=$kubernetes" "kubernetes-client=$kubernetes" "kubernetes-helm=$helm" etcd \
 		"kustomize=$kustomize"
-	module=github.com/prometheus-operator/prometheus-operator@$operator
-	go -C / mod download "$module"
-	mkdir "$folder/crds"
-	for kind in podmonitors servicemonitors prometheusrules; do
-		cp "$(go env GOMODCACHE)/$module/example/prometheus-operator-crd/monitoring.coreos.com_$kind.yaml" "$folder/crds"
-	done
 	touch "$folder/complete"
 }
 
