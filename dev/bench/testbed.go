@@ -23,7 +23,7 @@ import (
 const (
 	ours          = "leader-exporter"
 	sqlExporter   = "sql_exporter"
-	releaseCommit = "fa648a8"
+	releaseCommit = "a642dead"
 	releasePrefix = "release "
 	released      = releasePrefix + releaseCommit
 )

@@ -73,8 +73,8 @@ func deployment() testCase {
 // the engine's statistic "total queryable samples".
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
-		"today":   "../../../deploy/prometheus/background-leader.rules.yaml",
-		"fa648a8": "../../compat/testdata/releases/fa648a8/rules.yaml",
+		"today":    "../../../deploy/prometheus/background-leader.rules.yaml",
+		"a642dead": "../../compat/testdata/releases/a642dead/rules.yaml",
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())
