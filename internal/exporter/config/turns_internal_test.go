@@ -1,6 +1,7 @@
 package config
 
 import (
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,4 +26,27 @@ func TestTurnPassesOnWhenItEndsOrHangs(t *testing.T) {
 			time.Sleep(2 * lasts) // the bubble fails if the first turn ends twice
 		})
 	}
+}
+
+// A poll that times out queues again, so a queue that outlasts the timeout never gets shorter.
+func TestSlowFilesOfManyTargetsFitIntoThePollTimeout(t *testing.T) {
+	const targets, slowFile, pollTimeout = 200, 800 * time.Millisecond, 5 * time.Second
+
+	synctest.Test(t, func(t *testing.T) {
+		queue := make(turns, 1)
+		begin := time.Now()
+
+		var all sync.WaitGroup
+		for range targets {
+			all.Go(func() {
+				defer queue.take()()
+				time.Sleep(slowFile)
+			})
+		}
+		all.Wait()
+
+		if took := time.Since(begin); took >= pollTimeout {
+			t.Errorf("the last target has its settings after %v", took)
+		}
+	})
 }
