@@ -45,6 +45,8 @@
 //     leaves a server for a standby.
 //   - I10: If an election has lost its leader for longer than a healthy handover takes, the Watcher looks for another
 //     primary every five seconds while nobody leads. It does so for one minute, and at most once in ten minutes.
+//   - I11: The Watcher follows its login. If a new connection would see the details of a holder, it sees them within 45
+//     seconds, unless MaxDutyCycle delays the reading. The change of session ends no term and skips no poll.
 //
 // # Concurrency
 //

@@ -65,6 +65,10 @@ func (w *Watcher) findRefused(ctx context.Context, failure error) bool {
 	if !isServerError(failure) || w.conn.IsClosed() {
 		return false
 	}
+
+	// Ask first, so that a grant in between is not missed. If the server refuses the question, no grant is awaited.
+	w.conn.lacksGrant, _ = w.lacksGrant(ctx, w.conn)
+
 	var refused []optional
 	for _, function := range optionalFunctions() {
 		_, err := safesql.Query(ctx, w.conn.PgConn, w.cfg.settings()+"SELECT "+function.try)
@@ -78,10 +82,15 @@ func (w *Watcher) findRefused(ctx context.Context, failure error) bool {
 		return false
 	}
 
+	w.setRefused(refused)
+	return true
+}
+
+// setRefused lets the kept connection do without these functions.
+func (w *Watcher) setRefused(refused []optional) {
 	w.conn.refused = refused
 	w.conn.statement = w.cfg.statement(refused)
 	w.transitions.logRefused(refused)
-	return true
 }
 
 // isServerError reports whether the server refused a statement. A timeout does not count.

@@ -31,8 +31,8 @@ func (l *trackedLock) unverified(o observation, verdict Verdict) Missing {
 	}
 }
 
-// retryFunction closes the connection now and then while a holder is unverified for lack of [MissingFunction]. A
-// connection never calls a refused function again, so it would not notice the grant.
+// retryFunction closes the connection now and then while a holder is unverified for lack of [MissingFunction]. Unlike
+// [Watcher.takeSession], that needs no second connection, and also ends a refusal that has nothing to do with grants.
 func (w *Watcher) retryFunction() {
 	lacksFunction := func(l LockState) bool { return l.Unverified == MissingFunction }
 	if w.conn != nil && time.Since(w.conn.openedAt) >= maxDelay &&
