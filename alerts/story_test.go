@@ -185,14 +185,14 @@ func randomFor(name string) *rand.Rand {
 	return rand.New(rand.NewChaCha8(seed))
 }
 
-// atEachInterval runs the test for the scrape intervals that the shipped file covers. With -short, each of the two
-// engines takes half of them.
+// atEachInterval runs the test for the scrape intervals that the shipped file covers. With -short, the two engines
+// share them. Both take 60 seconds, which leaves the fewest samples in a range.
 func atEachInterval(t *testing.T, test func(t *testing.T, interval int)) {
 	t.Parallel()
 	intervals := []int{5, 15, 30, 60}
 	switch {
 	case testing.Short() && os.Getenv(engine3) != "":
-		intervals = []int{5, 30}
+		intervals = []int{5, 30, 60}
 	case testing.Short():
 		intervals = []int{15, 60}
 	}

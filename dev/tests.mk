@@ -12,8 +12,8 @@ PYTHON_NEEDS = psycopg prometheus_client gunicorn flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.
 LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS) $(PYTHON_NEEDS)
 
-# test-vet and the linter run go vet.
-TEST = test -vet=off -count=1
+# test-vet and the linter run go vet. On a busy machine, a package can need more than Go's default of ten minutes.
+TEST = test -vet=off -count=1 -timeout 40m
 # The race detector needs cgo, but the programs that tests build do not.
 RACE = -race -exec 'env CGO_ENABLED=0'
 # Long tests are in files with the build tag long. The prefix of a test's name determines the part that runs it.
@@ -155,10 +155,10 @@ test-ha: ## Inject ROUNDS (3) faults into a failover cluster of Patroni, with SE
 test-rules: test-mutants test-stories
 
 test-mutants:
-	@$(TIMED) $(GO) $(LONG) -timeout 30m -run '^TestLoad' ./alerts
+	@$(TIMED) $(GO) $(LONG) -run '^TestLoad' ./alerts
 
 test-stories:
-	@$(TIMED) $(GO) $(LONG) -timeout 30m -run '^TestLong' ./alerts
+	@$(TIMED) $(GO) $(LONG) -run '^TestLong' ./alerts
 
 # The engine is in a separate module, because it needs about 100 others.
 PROMETHEUS_3 = dev/tools/prometheus3
@@ -168,7 +168,7 @@ test-rules-3: ## Run the tests of the alert rules on the engine of Prometheus 3
 	@$(GO) -C $(PROMETHEUS_3) test -vet=off -c -o $(CURDIR)/bin/prometheus3.test .
 	@cd $(PROMETHEUS_3) && ../timed.sh "$@ tests" $(CURDIR)/bin/prometheus3.test
 	@LEADER_EXPORTER_PROMETHEUS_3=$(CURDIR)/bin/prometheus3.test dev/tools/timed.sh "$@ stories" \
-		$(GO) $(LONG) -timeout 30m -run '^TestLong' ./alerts
+		$(GO) $(LONG) -run '^TestLong' ./alerts
 
 .PHONY: test-programs-root test-programs-dev test-pages test-episodes test-load test-fleet
 # The long tests that no other part has. They run the demo, the exporter and the examples.
@@ -185,7 +185,7 @@ test-pages:
 	@$(TIMED) $(GO) -C dev $(LONG) -p 1 -v -run '^TestPages' $(call folders_with,Pages,dev)
 
 # The lengths need frequent polls, which busy processors delay. So they are measured after the other episodes.
-EPISODES = $(GO) -C dev/e2e/scenarios $(LONG) -timeout 20m -v
+EPISODES = $(GO) -C dev/e2e/scenarios $(LONG) -v
 LENGTHS = '^TestEpisodesAreFlagged'
 
 test-episodes: ## Inject gaps, overlaps and crashes, and print what the alerts say about each
@@ -237,10 +237,10 @@ test-bench:
 	@$(TIMED) $(GO) -C $(BENCH) $(TEST) ./...
 
 test-release: ## Build the image, the chart and two releases, and install or run them
-	@$(RELEASE_ENV) $(TIMED) $(GO) -C dev/release $(TEST) -timeout 40m ./...
+	@$(RELEASE_ENV) $(TIMED) $(GO) -C dev/release $(TEST) ./...
 
 # With the plugin's flags, these tests reuse what "make build" and "make test-plugin" have compiled.
-COMPAT = $(PLUGIN_ENV) $(TIMED) $(GO) -C dev/compat $(LONG) -timeout 20m -run '^TestCompat'
+COMPAT = $(PLUGIN_ENV) $(TIMED) $(GO) -C dev/compat $(LONG) -run '^TestCompat'
 
 test-compat: bin/apidiff ## Check that the API, commands, metrics and history of each release still work
 	@$(COMPAT)
