@@ -265,6 +265,8 @@ groups:
           > 1.5 + max_over_time(
             count by (deployment, election) (max by (deployment, election, instance) (plexsphere_background_leader))[20m:15s]
           )
+          # Each start after planned downtime begins a term.
+          unless on (deployment) max_over_time(background_leader_planned_downtime[20m:15s]) == 1
         labels: {severity: warning}
         annotations:
           summary: The leader of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} changes too often.
@@ -335,7 +337,9 @@ groups:
         expr: |
           group by (deployment) (last_over_time(plexsphere_background_leader[2m10s]) or last_over_time(leader_lock_up[6h]))
           unless on (deployment) leader_lock_up
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -346,7 +350,9 @@ groups:
       - alert: LeaderExporterTargetDown
         expr: |
           max by (deployment, target) (last_over_time(leader_lock_up[2m10s])) == 0
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -364,7 +370,9 @@ groups:
       - alert: LeaderExporterOnStandby
         expr: |
           min by (deployment, target) (last_over_time(leader_lock_database_in_recovery[2m10s])) == 1
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -388,8 +396,8 @@ groups:
             count_over_time(plexsphere_background_leader[6m]) or count_over_time(leader_lock_up[6m])
           ) < 5
           # Not if the page has lasted all the time: replicas that keep crashing have few samples too.
-          unless on (deployment)
-            count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[6m:1m]) >= 6
+          unless on (deployment) count_over_time((ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)[6m:1m]) >= 6
           unless on (deployment) background_leader_planned_downtime == 1
         for: 11m
         labels: {severity: warning}
@@ -553,7 +561,8 @@ groups:
             (last_over_time(plexsphere_background_loop_running[2m10s]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
             and on (deployment) (
               max_over_time(background_leader_planned_downtime[75m:1m]) == 1
-              or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[75m])
+              or last_over_time((ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+                unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)[75m:1m])
             )
           )
           # EXPLAINED: An election has no leader, another alert names the cause, or the downtime is planned.
@@ -562,7 +571,9 @@ groups:
             ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopStalled",alertstate="firing"}
             or label_replace(ALERTS{alertname="BackgroundWorkerExhausted",alertstate="firing"}, "loop", "$1", "worker", "(.*)")
           )
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -148,6 +148,20 @@ func TestLongStartsFireNoAlert(t *testing.T) {
 	})
 }
 
+// An autoscaler runs one replica for most of each seven minutes.
+func TestLongScalingToZeroFiresNoAlert(t *testing.T) {
+	t.Parallel()
+	const period, runs, end = 7 * minute, 330, 40 * minute
+
+	w := world{planned: span{runs, period}, plannedEvery: period}
+	for start := 0; start < end; start += period {
+		lives := span{start, start + runs}
+		w.replicas = append(w.replicas, replica{instance: fmt.Sprint("pod", start), lives: lives, terms: []span{lives}})
+	}
+
+	ruler{evaluation: 30}.tellAtBothIntervals(t, end, func(int) []story { return []story{{name: "scaled", world: w}} })
+}
+
 // docs/alert-limits.md says from which length such an overlap is certain to outlast the group_wait of Alertmanager.
 func TestLongOverlapOfReplicasWithOnlyTheGaugePages(t *testing.T) {
 	t.Parallel()

@@ -3,6 +3,7 @@
 package alerts_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -52,6 +53,7 @@ type world struct {
 	dropped            span // the database is gone, but the exporter's configuration names it
 	stranger           span // psql has the lock
 	planned            span
+	plannedEvery       int                // the planned downtime repeats with this period, unless it is 0
 	prometheusDown     span               // it writes no staleness markers for what ends meanwhile
 	failedScrapes      span               // of all targets
 	readings           func(now int) bool // whether the exporter's reading is valid; nil means always
@@ -196,7 +198,8 @@ func (w *world) record(all recording, deployment string, end int, random *rand.R
 			func(now int, export exportFunc) { e.export(watchers, now, export) })
 	}
 	for now := 0; now < end && w.planned != (span{}); now += minute {
-		all.set(fmt.Sprintf(`background_leader_planned_downtime{deployment=%q}`, deployment), now, one(w.planned.has(now)))
+		isPlanned := w.planned.has(now % cmp.Or(w.plannedEvery, forever))
+		all.set(fmt.Sprintf(`background_leader_planned_downtime{deployment=%q}`, deployment), now, one(isPlanned))
 	}
 }
 

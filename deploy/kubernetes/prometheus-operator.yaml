@@ -328,6 +328,8 @@ spec:
           > 1.5 + max_over_time(
             count by (deployment, election) (max by (deployment, election, instance) (plexsphere_background_leader))[20m:8s]
           )
+          # Each start after planned downtime begins a term.
+          unless on (deployment) max_over_time(background_leader_planned_downtime[20m:8s]) == 1
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
             or on () last_over_time(plexsphere_background_leader{deployment=%[2]q,namespace!=""}[6h])
@@ -430,7 +432,9 @@ spec:
         expr: |
           group by (deployment) (last_over_time(plexsphere_background_leader[1m10s]) or last_over_time(leader_lock_up[6h]))
           unless on (deployment) leader_lock_up
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 3m30s
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -454,7 +458,9 @@ spec:
             `(no label)` }} who leads.
         expr: |
           max by (deployment, target) (last_over_time(leader_lock_up[1m10s])) == 0
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 3m30s
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -474,7 +480,9 @@ spec:
             `(no label)` }}.
         expr: |
           min by (deployment, target) (last_over_time(leader_lock_database_in_recovery[1m10s])) == 1
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 3m30s
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])
@@ -519,8 +527,8 @@ spec:
             count_over_time(plexsphere_background_leader[3m]) or count_over_time(leader_lock_up[3m])
           ) < 5
           # Not if the page has lasted all the time: replicas that keep crashing have few samples too.
-          unless on (deployment)
-            count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[3m:30s]) >= 6
+          unless on (deployment) count_over_time((ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)[3m:30s]) >= 6
           unless on (deployment) background_leader_planned_downtime == 1
         for: 11m
         labels:
@@ -725,7 +733,8 @@ spec:
             (last_over_time(plexsphere_background_loop_running[1m10s]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
             and on (deployment) (
               max_over_time(background_leader_planned_downtime[75m:1m]) == 1
-              or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[75m])
+              or last_over_time((ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+                unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)[75m:1m])
             )
           )
           # EXPLAINED: An election has no leader, another alert names the cause, or the downtime is planned.
@@ -734,7 +743,9 @@ spec:
             ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopStalled",alertstate="firing"}
             or label_replace(ALERTS{alertname="BackgroundWorkerExhausted",alertstate="firing"}, "loop", "$1", "worker", "(.*)")
           )
-          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+          unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+            unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+          unless on (deployment) background_leader_planned_downtime == 1
         for: 5m
         labels:
           namespace: '{{ with printf `last_over_time(leader_lock_up{instance=%[1]q}[5m])

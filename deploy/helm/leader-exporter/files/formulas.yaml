@@ -260,6 +260,8 @@ groups:
             > 1.5 + max_over_time(
               count by (deployment, election) (max by (deployment, election, instance) (plexsphere_background_leader))[$(max(240 CI, 20 S)):$(0.25 S)]
             )
+            # Each start after planned downtime begins a term.
+            unless on (deployment) max_over_time(background_leader_planned_downtime[$(max(240 CI, 20 S)):$(0.25 S)]) == 1
           labels: {severity: warning}
           annotations:
             summary: The leader of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} changes too often.
@@ -330,7 +332,9 @@ groups:
           expr: |
             group by (deployment) (last_over_time(plexsphere_background_leader[$(2 S + T)]) or last_over_time(leader_lock_up[6h]))
             unless on (deployment) leader_lock_up
-            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+              unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+            unless on (deployment) background_leader_planned_downtime == 1
           for: $(max(24 CI + S + 2 L, 5 L))
           labels: {severity: warning}
           annotations:
@@ -341,7 +345,9 @@ groups:
         - alert: LeaderExporterTargetDown
           expr: |
             max by (deployment, target) (last_over_time(leader_lock_up[$(2 S + T)])) == 0
-            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+              unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+            unless on (deployment) background_leader_planned_downtime == 1
           for: $(max(24 CI + S + 2 L, 5 L))
           labels: {severity: warning}
           annotations:
@@ -359,7 +365,9 @@ groups:
         - alert: LeaderExporterOnStandby
           expr: |
             min by (deployment, target) (last_over_time(leader_lock_database_in_recovery[$(2 S + T)])) == 1
-            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+              unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+            unless on (deployment) background_leader_planned_downtime == 1
           for: $(max(24 CI + S + 2 L, 5 L))
           labels: {severity: warning}
           annotations:
@@ -383,8 +391,8 @@ groups:
               count_over_time(plexsphere_background_leader[$(6 S)]) or count_over_time(leader_lock_up[$(6 S)])
             ) < 5
             # Not if the page has lasted all the time: replicas that keep crashing have few samples too.
-            unless on (deployment)
-              count_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[$(6 S):$(S)]) >= 6
+            unless on (deployment) count_over_time((ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+              unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)[$(6 S):$(S)]) >= 6
             unless on (deployment) background_leader_planned_downtime == 1
           for: $(max(132 CI, 11 S))
           labels: {severity: warning}
@@ -548,7 +556,8 @@ groups:
               (last_over_time(plexsphere_background_loop_running[$(2 S + T)]) == 1 or plexsphere_background_loop_due_timestamp_seconds > time())
               and on (deployment) (
                 max_over_time(background_leader_planned_downtime[75m:1m]) == 1
-                or last_over_time(ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}[75m])
+                or last_over_time((ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+                  unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)[75m:1m])
               )
             )
             # EXPLAINED: An election has no leader, another alert names the cause, or the downtime is planned.
@@ -557,7 +566,9 @@ groups:
               ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopStalled",alertstate="firing"}
               or label_replace(ALERTS{alertname="BackgroundWorkerExhausted",alertstate="firing"}, "loop", "$1", "worker", "(.*)")
             )
-            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""} or background_leader_planned_downtime == 1)
+            unless on (deployment) (ALERTS{alertname="BackgroundLeaderMissing",alertstate="firing",datname=""}
+              unless on (deployment) (plexsphere_background_leader or leader_lock_led{lock="background-leader"}) >= 1)
+            unless on (deployment) background_leader_planned_downtime == 1
           for: $(max(60 CI, 5 S))
           labels: {severity: warning}
           annotations:
