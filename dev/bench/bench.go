@@ -88,7 +88,7 @@ func (b *bench) reportTable(name string) error {
 		return nil
 	}
 
-	section := table(withoutReleases(b.rows))
+	section := table(forManual(b.rows))
 	if b.separateRun != "" {
 		section += "\n" + b.separateRun
 	}

@@ -97,7 +97,7 @@ func measureRules(ctx context.Context, b *bench) error {
 		})
 	}
 	return cmp.Or(
-		add("Samples that the rules load per minute", "", "samples/min", 1.1),
+		add("Samples that the rules load per minute", "", "samples/min", 1.05),
 		add("Time that their queries take per minute", "ms", "query-ms/min", 0),
 	)
 }

@@ -137,17 +137,19 @@ func comparisonTable(rows []row) string {
 	return text.String()
 }
 
-// withoutReleases removes the comparisons with earlier releases, which help no reader of the manual. Today's result
-// stays, unless the row before has it too.
-func withoutReleases(rows []row) (kept []row) {
+// forManual removes the targets and the comparisons with earlier releases, which help no reader of the manual. Today's
+// result stays, unless the row before has it too.
+func forManual(rows []row) (kept []row) {
 	for i, r := range rows {
 		if strings.HasPrefix(r.alternative, releasePrefix) {
 			if i > 0 && rows[i-1].what == r.what {
 				continue
 			}
-			r.alternative, r.theirs, r.maxRatio = "", nil, 0
+			r.alternative = ""
+			r.theirs = nil
 		}
-		kept = append(kept, r)
+
+		kept = append(kept, row{what: r.what, unit: r.unit, ours: r.ours, alternative: r.alternative, theirs: r.theirs})
 	}
 	return kept
 }

@@ -81,8 +81,8 @@ func TestTableShowsAResultOnceForAllItsAlternatives(t *testing.T) {
 	}
 }
 
-func TestPageHasNoComparisonWithARelease(t *testing.T) {
-	got := table(withoutReleases([]row{
+func TestPageHasNoTargetAndNoComparisonWithARelease(t *testing.T) {
+	got := table(forManual([]row{
 		{what: "poll", ours: samples{2}, alternative: "ping", theirs: samples{1}},
 		{what: "poll", ours: samples{2}, alternative: released, theirs: samples{1}},
 		{what: "memory", unit: "MiB", ours: samples{3}, alternative: released, theirs: samples{1}, maxRatio: 1, maxValue: 2},
@@ -93,8 +93,6 @@ func TestPageHasNoComparisonWithARelease(t *testing.T) {
 | measurement | result |
 |---|---|
 | memory | 3.00 MiB |
-
-**Missed:** memory: 3.00 MiB, want at most 2.00.
 `
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("%s\nwant\n%s", got, want)
