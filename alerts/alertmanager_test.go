@@ -3,10 +3,10 @@ package alerts_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,22 +30,28 @@ func TestExampleIsValid(t *testing.T) {
 
 func TestExampleRoutesAlertsBySeverity(t *testing.T) {
 	t.Parallel()
-	receivers := map[string]string{"critical": "pager", "warning": "tickets"}
-	for _, rule := range shippedRules(t) {
-		severity := rule.Labels["severity"]
-		out, err := rig.Tool(t, "amtool", "config", "routes", "test", "--config.file="+exampleConfig,
-			"--verify.receivers="+receivers[severity], "alertname="+rule.Alert, "deployment=prod", "severity="+severity)
-		if err != nil {
-			t.Errorf("%s: %v\n%s", rule.Alert, err, out)
-		}
-	}
+	requireRoutesBySeverity(t, exampleConfig)
 }
 
 func TestExamplePagesForTheUsersOwnRules(t *testing.T) {
 	t.Parallel()
-	if out, err := rig.Tool(t, "amtool", "config", "routes", "test", "--config.file="+exampleConfig,
-		"--verify.receivers=pager", "alertname=LockHeldTooLong", "severity=critical"); err != nil {
-		t.Errorf("%v\n%s", err, out)
+	requireReceiver(t, exampleConfig, "pager", "alertname=LockHeldTooLong", "severity=critical")
+}
+
+func requireRoutesBySeverity(t *testing.T, file string) {
+	t.Helper()
+	receivers := map[string]string{"critical": "pager", "warning": "tickets"}
+	for _, rule := range shippedRules(t) {
+		severity := rule.Labels["severity"]
+		requireReceiver(t, file, receivers[severity], "alertname="+rule.Alert, "deployment=prod", "severity="+severity)
+	}
+}
+
+func requireReceiver(t *testing.T, file, receiver string, labels ...string) {
+	t.Helper()
+	args := []string{"config", "routes", "test", "--config.file=" + file, "--verify.receivers=" + receiver}
+	if out, err := rig.Tool(t, "amtool", append(args, labels...)...); err != nil {
+		t.Errorf("%s: %v\n%s", labels, err, out)
 	}
 }
 
@@ -110,18 +116,53 @@ func TestFirstRouteWorksInAnotherAlertmanager(t *testing.T) {
 	}
 }
 
-func TestExampleGroupsByDeployment(t *testing.T) {
-	var config struct {
-		Route struct {
-			GroupBy []string `yaml:"group_by"`
-		} `yaml:"route"`
+// A new alert in an existing group waits for group_interval. So each election needs its own group, while the pages of
+// one election share a notification.
+func TestExampleGroupsByElection(t *testing.T) {
+	t.Parallel()
+	config := strings.ReplaceAll(alerts.AlertmanagerExample(), "group_wait: 30s", "group_wait: 1h") // send nothing
+	address := "http://" + rig.Alertmanager(t, config).Address
+
+	for _, alert := range []string{"BackgroundLeaderMissing", "LockHeldTooLong"} {
+		for _, place := range []string{"election=mail", "election=shop", "datname=a", "datname=b"} {
+			if out, err := rig.Tool(t, "amtool", "--alertmanager.url="+address, "alert", "add", "alertname="+alert,
+				"severity=critical", "deployment="+alert, place); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+		}
+
+		want := map[string]int{"mail": 1, "shop": 1, "": 2}
+		pgtest.Eventually(t, time.Minute, fmt.Sprint(alert, " has the groups ", want), func() (bool, string) {
+			got := groupSizes(t, address, alert)
+			return maps.Equal(got, want), fmt.Sprint(got)
+		})
 	}
-	if err := yaml.Unmarshal([]byte(alerts.AlertmanagerExample()), &config); err != nil {
+}
+
+// groupSizes returns how many alerts each group of a deployment has, by election.
+func groupSizes(t *testing.T, alertmanager, deployment string) map[string]int {
+	t.Helper()
+	response, err := http.Get(alertmanager + "/api/v2/alerts/groups")
+	if err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(config.Route.GroupBy, []string{"deployment"}) {
-		t.Errorf("group_by %q", config.Route.GroupBy)
+	defer response.Body.Close()
+
+	var groups []struct {
+		Labels struct{ Deployment, Election string }
+		Alerts []any
 	}
+	if err := json.NewDecoder(response.Body).Decode(&groups); err != nil {
+		t.Fatal(err)
+	}
+
+	sizes := map[string]int{}
+	for _, group := range groups {
+		if group.Labels.Deployment == deployment {
+			sizes[group.Labels.Election] = len(group.Alerts)
+		}
+	}
+	return sizes
 }
 
 // The receivers in the comments send each alert's text, here to a server that stands for all three services.
