@@ -1,0 +1,28 @@
+# The first route of alertmanager.example.yml, as values for the Helm chart kube-prometheus-stack.
+# Helm replaces a list as a whole. If you already have routes or receivers, add them at the end of these lists.
+alertmanager:
+  config:
+    route:
+      routes:
+        - matchers:
+            - alertname=~"Background(Leader.+|(Loop|Worker)(Failing|Overdue|Stalled|Exhausted))|LeaderExporter.+"
+          group_by: [deployment, election]
+          group_wait: 30s
+          group_interval: 5m
+          routes:
+            - receiver: pager
+              matchers: [severity="critical"]
+              repeat_interval: 4h
+            - receiver: tickets
+              matchers: [severity="warning"]
+              repeat_interval: 24h
+    receivers:
+      # The stack's top route names this receiver. Without it, the operator refuses the whole configuration.
+      - name: "null"
+      # Replace the webhooks with your pager and your ticket queue. alertmanager.example.yml shows other receivers.
+      - name: pager
+        webhook_configs:
+          - url: http://127.0.0.1:9099/pager
+      - name: tickets
+        webhook_configs:
+          - url: http://127.0.0.1:9099/tickets

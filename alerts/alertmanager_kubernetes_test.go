@@ -1,0 +1,108 @@
+package alerts_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"gopkg.in/yaml.v3"
+)
+
+// routing is a configuration of Alertmanager.
+type routing struct {
+	Route struct {
+		Receiver string
+		Routes   []map[string]any
+	}
+	Receivers []any
+}
+
+func TestValuesOfTheStackRouteLikeTheExample(t *testing.T) {
+	t.Parallel()
+	var values struct{ Alertmanager struct{ Config routing } }
+	decodeFile(t, "alertmanager.kube-prometheus-stack.yaml", &values)
+
+	requireRoutingOfExample(t, values.Alertmanager.Config)
+}
+
+func TestAlertmanagerConfigRoutesLikeTheExample(t *testing.T) {
+	t.Parallel()
+	var object struct {
+		Spec struct {
+			Route     map[string]any
+			Receivers []any
+		}
+	}
+	decodeFile(t, "alertmanagerconfig.example.yaml", &object)
+
+	var config routing
+	config.Route.Routes = []map[string]any{inPlainSyntax(object.Spec.Route).(map[string]any)}
+	config.Receivers = append(inPlainSyntax(object.Spec.Receivers).([]any), map[string]any{"name": "null"})
+
+	requireRoutingOfExample(t, config)
+}
+
+// inPlainSyntax translates a part of an AlertmanagerConfig: keys get underscores, and matchers become strings.
+func inPlainSyntax(part any) any {
+	switch part := part.(type) {
+	case []any:
+		var list []any
+		for _, item := range part {
+			list = append(list, inPlainSyntax(item))
+		}
+		return list
+	case map[string]any:
+		if operator, isMatcher := part["matchType"]; isMatcher {
+			return fmt.Sprintf("%s%s%q", part["name"], operator, part["value"])
+		}
+
+		mapping := map[string]any{}
+		for key, value := range part {
+			key = regexp.MustCompile(`[A-Z]`).ReplaceAllString(key, "_$0")
+			mapping[strings.ToLower(key)] = inPlainSyntax(value)
+		}
+		return mapping
+	default:
+		return part
+	}
+}
+
+// requireRoutingOfExample tries the routes under the top route of kube-prometheus-stack, which discards each alert.
+func requireRoutingOfExample(t *testing.T, config routing) {
+	t.Helper()
+	config.Route.Receiver = "null"
+	content, err := yaml.Marshal(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "alertmanager.yml")
+	if err := os.WriteFile(file, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	requireRoutesBySeverity(t, file)
+	requireReceiver(t, file, "null", "alertname=DiskFull", "severity=critical")
+
+	// amtool shows neither the grouping nor the delays.
+	var example routing
+	decodeFile(t, exampleConfig, &example)
+	delete(config.Route.Routes[0], "receiver") // only the operator demands one
+	if diff := cmp.Diff(example.Route.Routes[:1], config.Route.Routes); diff != "" {
+		t.Errorf("routes (-example +got):\n%s", diff)
+	}
+}
+
+func decodeFile(t *testing.T, path string, into any) {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(content, into); err != nil {
+		t.Fatal(err)
+	}
+}
