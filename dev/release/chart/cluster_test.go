@@ -52,9 +52,9 @@ current-context: test`, address, certFile, token))}
 		}
 		return err == nil, log.String()
 	})
-	c.run(t, "kubectl", "create", "--filename="+installed(t, "crds"))
+	c.run(t, "kubectl", "create", "--filename="+write(t, encode(t, definitions())))
 	pgtest.Eventually(t, patience, "the API server knows the operator's resources", func() (bool, string) {
-		_, problems, err := c.try(t, "kubectl", "get", "podmonitors,servicemonitors,prometheusrules")
+		_, problems, err := c.try(t, "kubectl", "get", "podmonitors,servicemonitors,prometheusrules,alertmanagerconfigs")
 		return err == nil, problems
 	})
 	return c

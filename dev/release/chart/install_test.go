@@ -31,6 +31,7 @@ func TestOnAPIServer(t *testing.T) {
 		"plain manifests":    c.testManifests,
 		"root is refused":    c.testRoot,
 		"several namespaces": c.testNamespaces,
+		"unknown fields":     c.testUnknownFields,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -26,7 +26,10 @@ type fields = map[string]any
 func (c cluster) job(pod, address string, endpoint monitoring.Endpoint) fields {
 	convert := func(configs []monitoring.RelabelConfig) (converted []fields) {
 		for _, config := range configs {
-			next := fields{"action": config.Action, "source_labels": config.SourceLabels, "target_label": config.TargetLabel}
+			next := fields{"source_labels": config.SourceLabels, "target_label": config.TargetLabel}
+			if config.Action != "" {
+				next["action"] = config.Action
+			}
 			if config.Replacement != nil {
 				next["replacement"] = *config.Replacement
 			}
