@@ -3,11 +3,14 @@ config:
   targets:
     - name: default
       dsn_file: /run/secrets/leader-exporter/dsn
-      labels: {deployment: "$(POD_NAMESPACE)/api"}
+      # If your replicas run in another namespace than the exporter, write theirs in both labels.
+      labels: {deployment: "$(POD_NAMESPACE)/api", namespace: "$(POD_NAMESPACE)"}
 serviceMonitor:
   enabled: true
   labels: {release: kube-prometheus-stack}
   interval: 15s
+  # Keeps the target's namespace label. A page gets that namespace when Prometheus remembers no replica.
+  endpoint: {honorLabels: true}
 prometheusRule:
   enabled: true # in one release only: the rules cover all namespaces, except in OpenShift
   additionalRuleLabels: {team: platform}

@@ -1,6 +1,7 @@
 package chart_test
 
 import (
+	"strings"
 	"testing"
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
@@ -33,8 +34,15 @@ func (c cluster) testNamespaces(t *testing.T) {
 		t.Error("the rules of two releases differ, so Alertmanager would not merge their alerts")
 	}
 
+	// The example values, changed as the manual says for replicas in another namespace.
+	jobs = append(jobs, c.in(t, "mail").replicaJobs(t, manifests+podMonitor, dsn)...)
+	values := strings.ReplaceAll(read(t, deploy+"/helm/examples/prometheus-operator.yaml"), "$(POD_NAMESPACE)", "mail")
+	c = c.in(t, "exporters")
+	c.install(t, chart, "--values="+write(t, values))
+	jobs = append(jobs, c.exporterJob(t, program, dsn))
+
 	series := scrape(t, jobs, `{__name__=~"plexsphere_background_leader|leader_lock_(up|held|led|terms_total)"}
-		or `+saved+`{namespace="monitoring"}`, 3*6+1)
+		or `+saved+`{namespace="monitoring"}`, 4*6+1)
 	const missing = `{alertname="BackgroundLeaderMissing",severity="critical",`
 	var tests []fields
 	for _, s := range []situation{
@@ -43,6 +51,8 @@ func (c cluster) testNamespaces(t *testing.T) {
 		{"production has vanished", "prod/api", gone, "0x4 stale", gone, missing + `deployment="prod/api",namespace="prod"}`},
 		{"only its exporter is scraped", "prod/api", "_", "_", zero, missing + `deployment="prod/api",namespace="prod"}`},
 		{"the earlier files have no leader", "api", zero, "", zero, missing + `deployment="api",namespace="shop"}`},
+		{"mail has no replicas", "mail/api", gone, "0x4 stale", zero, missing + `deployment="mail/api",namespace="mail"}`},
+		{"its replicas are forgotten", "mail/api", "_", "_", zero, missing + `deployment="mail/api",namespace="mail"}`},
 		{
 			"staging has two leaders", "staging/api", "", "1x30", "",
 			`{alertname="BackgroundLeaderMultiple",severity="critical",deployment="staging/api",namespace="staging"}`,
