@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -114,6 +115,20 @@ func TestExampleForKubernetesExitsWithoutItsDatabase(t *testing.T) {
 	program.await(t, "exit code 1.")
 }
 
+func TestExampleForKubernetesWaitsForItsProxy(t *testing.T) {
+	t.Parallel()
+	db := pgtest.Database(t)
+	dsn, startProxy := db.LateSocket(t)
+
+	program := startProgram(t, replace(t, example(t, "kubernetes"), ":9090", "localhost:0"), db, "DATABASE_URL="+dsn)
+	program.await(t, syscall.ENOENT.Error())
+
+	startProxy()
+	program.await(t, "working")
+	program.pressCtrlC(t)
+}
+
+// The library itself waits for a proxy that starts late, and creates its tables afterwards.
 func TestScheduledExampleWritesInvoices(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -122,7 +137,11 @@ func TestScheduledExampleWritesInvoices(t *testing.T) {
 		t.Fatal(err)
 	}
 	source := replace(t, example(t, "schedule"), "0 3 * * *", "@every 50ms")
-	program := startProgram(t, replace(t, source, ":8081", ":0"), db)
+	dsn, startProxy := db.LateSocket(t)
+	program := startProgram(t, replace(t, source, ":8081", ":0"), db, "DATABASE_URL="+dsn)
+	program.await(t, syscall.ENOENT.Error())
+
+	startProxy()
 	pgtest.Eventually(t, maxWait, "an invoice", func() (bool, string) {
 		return conn.QueryRow(t.Context(), `SELECT FROM invoices`).Scan() == nil, program.output.String()
 	})

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log"
 	"net/http"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
@@ -26,7 +28,7 @@ func main() {
 		log.Fatal(err)
 	}
 	defer pool.Close()
-	if err := pool.Ping(ctx); err != nil { // so that a version with a wrong password stops the rollout
+	if err := awaitLogin(ctx, pool); err != nil { // so that a version with a wrong password stops the rollout
 		log.Fatal(err)
 	}
 	bg, err := background.New(background.Config{Pool: pool, WakeOnRelease: true}) // a standby takes over at once
@@ -42,6 +44,24 @@ func main() {
 	http.HandleFunc("POST /step-down", stepDown(bg.Elector()))
 	if err := serve(ctx, bg); err != nil {
 		log.Fatal(err)
+	}
+}
+
+// awaitLogin waits until the database answers, because a proxy in the same pod may start later than this program. It
+// fails if the database refuses the login, or if ctx ends.
+func awaitLogin(ctx context.Context, pool *pgxpool.Pool) error {
+	for {
+		attempt, cancel := context.WithTimeout(ctx, 30*time.Second)
+		err := pool.Ping(attempt)
+		cancel()
+
+		var refusal *pgconn.PgError
+		if err == nil || errors.As(err, &refusal) || ctx.Err() != nil {
+			return err
+		}
+
+		log.Print("waiting for the database: ", err)
+		time.Sleep(time.Second)
 	}
 }
 
