@@ -8,8 +8,10 @@ podAnnotations: {linkerd.io/inject: disabled}
 extraEnvs: [{name: PGCONNECT_TIMEOUT, value: "5"}]
 extraVolumes: [{name: sockets, emptyDir: {}}]
 extraVolumeMounts: [{name: sockets, mountPath: /sockets}]
-extraContainers:
+# As a native sidecar, the proxy starts before the exporter and stops after it. This needs Kubernetes 1.29.
+initContainers:
   - name: proxy
     image: registry.example.com/database-proxy:1.0.0
+    restartPolicy: Always
     volumeMounts: [{name: sockets, mountPath: /sockets}]
     securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

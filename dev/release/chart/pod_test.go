@@ -15,7 +15,7 @@ func TestValuesReachThePod(t *testing.T) {
 		"--values="+deploy+"/helm/examples/openshift.yaml", "--values="+write(t, `
 podLabels: {app.kubernetes.io/name: other}
 extraEnvs: [{name: POD_NAMESPACE, value: mine}]
-initContainers: [{name: token}]
+extraContainers: [{name: logs}]
 automountServiceAccountToken: true
 image: {pullPolicy: Always}
 podSecurityContext: {fsGroup: null}
@@ -30,7 +30,7 @@ pod: {nodeSelector: {pool: old}, priorityClassName: high}`)))
 		"account":          {pod.ServiceAccountName, account.Name},
 		"its annotations":  {len(account.Annotations), 1},
 		"its token":        {*pod.AutomountServiceAccountToken, true},
-		"containers":       {pod.InitContainers[0].Name + " " + pod.Containers[1].Name, "token proxy"},
+		"containers":       {pod.InitContainers[0].Name + " " + pod.Containers[1].Name, "proxy logs"},
 		"volume":           {pod.Volumes[2].Name + " " + exporter.VolumeMounts[2].MountPath, "sockets /sockets"},
 		"environment":      {exporter.Env[1:], []core.EnvVar{{Name: "POD_NAMESPACE", Value: "mine"}}},
 		"pull policy":      {exporter.ImagePullPolicy, core.PullAlways},

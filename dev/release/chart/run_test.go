@@ -40,6 +40,7 @@ func TestExporterStartsAsTheChartSays(t *testing.T) {
 	secrets := map[string]map[string]string{
 		"leader-exporter": {"dsn": dsn},
 		"databases":       {"prod-eu": dsn},
+		"tokens":          {"password": "secret"},
 		"billing-db":      {"password": "secret", "ca.crt": string(cert)},
 		"leader-exporter-web": {
 			"tls.crt": string(cert), "tls.key": string(key),
@@ -53,9 +54,7 @@ func TestExporterStartsAsTheChartSays(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		c.start(t, program)
-		for _, probe := range []*core.Probe{c.spec.LivenessProbe, c.spec.ReadinessProbe} {
-			c.await(t, http.DefaultClient, c.probes+probe.HTTPGet.Path, "leader-exporter is")
-		}
+		c.awaitProbes(t)
 		if c.volume != "" {
 			if files, err := os.ReadDir(c.volume); len(files) == 0 {
 				t.Errorf("no history on the volume: %v", err)
@@ -145,6 +144,8 @@ func newContainer(t *testing.T, objects []runtime.Object, secrets map[string]map
 			case volume.Name != mount.Name:
 			case volume.Secret != nil:
 				files = secrets[volume.Secret.SecretName]
+			case volume.EmptyDir != nil: // a sidecar writes these
+				files = secrets[volume.Name]
 			case volume.PersistentVolumeClaim != nil:
 				c.volume = folder
 			case volume.ConfigMap != nil:
@@ -185,6 +186,14 @@ func (c *container) command(t *testing.T, program string, args ...string) *exec.
 func (c *container) start(t *testing.T, program string) {
 	t.Helper()
 	rig.Start(t, c.command(t, program, "--web.listen-address="+c.address))
+}
+
+// awaitProbes waits until the container is alive and ready.
+func (c *container) awaitProbes(t *testing.T) {
+	t.Helper()
+	for _, probe := range []*core.Probe{c.spec.LivenessProbe, c.spec.ReadinessProbe} {
+		c.await(t, http.DefaultClient, c.probes+probe.HTTPGet.Path, "leader-exporter is")
+	}
 }
 
 // await waits for a response that matches the pattern. Errors begin with their status.
