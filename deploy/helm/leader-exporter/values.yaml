@@ -14,14 +14,16 @@ config:
       # Your replicas need the same label in Prometheus, or LeaderExporterDown fires and each outage pages twice. This
       # one fits deploy/kubernetes/replicas.podmonitor.yaml in the exporter's namespace. If you list targets yourself,
       # set it for each of them. No two deployments may share a value, not even in different clusters.
-      # $(POD_NAMESPACE) stands for the exporter's namespace.
+      # $(POD_NAMESPACE) stands for the exporter's namespace. For replicas in another one, start from
+      # deploy/helm/examples/prometheus-operator.yaml.
       labels: {deployment: "$(POD_NAMESPACE)/api"}
       # If your replicas set an Election, name it here. Otherwise the default one has no leader, which pages.
       # locks: [{election: NAME}]
       # If your service takes an advisory lock itself, name its key. "leader-exporter locks" lists the keys.
       # locks: [{key: "42", check_interval: none}]
 
-# Existing Secrets. Each of their keys becomes a file: /run/secrets/SECRET/KEY.
+# Existing Secrets. Each of their keys becomes a file: /run/secrets/SECRET/KEY. If you change the server or the database
+# in a Secret, the exporter switches within 30 seconds after Kubernetes has updated that file.
 # The exporter trusts Mozilla's certificate authorities. For a private one, add --from-file=ca.crt to the command at the
 # top, and append &sslrootcert=/run/secrets/leader-exporter/ca.crt to the connection string.
 secrets: [leader-exporter]
@@ -32,6 +34,8 @@ args: []
 
 # To keep the history of past leaders when the pod stops, set the size of a volume, such as 100Mi. Helm, Argo CD and
 # Flux never delete its claim; "kubectl delete pvc" does.
+# With a volume, the old pod stops first. Run "kubectl rollout status" after each upgrade: Helm 3 reports success even
+# with --wait if the new pod does not start.
 history:
   size: ""
   storageClassName: "" # default: that of the cluster
@@ -77,6 +81,8 @@ pod: {}
 
 podLabels: {}
 podAnnotations: {}
+# A sidecar that the exporter needs belongs here, with restartPolicy: Always. Those in extraContainers start and stop in
+# no certain order. See docs/kubernetes.md#connect-through-a-sidecar.
 initContainers: []
 extraContainers: []
 extraVolumes: []
