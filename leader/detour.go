@@ -12,32 +12,32 @@ import (
 var errThroughPooler = errors.New("through a connection pooler")
 
 // probeAndTryAgain tries the lock through the pooler, if that keeps sessions.
-func (r *runner) probeAndTryAgain(ctx, bounded context.Context, s *session, open opener) error {
-	if err := r.probePooler(ctx, bounded, s); err != nil {
+func (r *runner) probeAndTryAgain(ctx, checkCtx context.Context, s *session, open opener) error {
+	if err := r.probePooler(ctx, checkCtx, s); err != nil {
 		return err
 	}
-	return r.tryAgain(ctx, bounded, open)
+	return r.tryAgain(ctx, checkCtx, open)
 }
 
 // listenAndTryAgain turns s into the listener. The lock may be released before the standby listens, so it tries again.
-func (r *runner) listenAndTryAgain(ctx, bounded context.Context, s *session, open opener) error {
+func (r *runner) listenAndTryAgain(ctx, checkCtx context.Context, s *session, open opener) error {
 	if r.route.needsProbe(s) { // a shared backend must not be left listening
-		return r.probeAndTryAgain(ctx, bounded, s, open)
+		return r.probeAndTryAgain(ctx, checkCtx, s, open)
 	}
 
-	if err := r.subscribe(bounded, s); err != nil {
+	if err := r.subscribe(checkCtx, s); err != nil {
 		return err
 	}
-	return r.tryAgain(ctx, bounded, open)
+	return r.tryAgain(ctx, checkCtx, open)
 }
 
 // tryAgain is tryLock after a detour. If a pooler is in between, it has just proven that it keeps sessions.
-func (r *runner) tryAgain(ctx, bounded context.Context, open opener) error {
+func (r *runner) tryAgain(ctx, checkCtx context.Context, open opener) error {
 	if r.route.isDirect {
-		return r.tryLock(ctx, bounded, open)
+		return r.tryLock(ctx, checkCtx, open)
 	}
 
-	err := r.tryLock(ctx, bounded, proven(open))
+	err := r.tryLock(ctx, checkCtx, proven(open))
 	if err != nil && !errors.Is(err, errThroughPooler) {
 		return fmt.Errorf("%w: %w", errThroughPooler, err)
 	}
@@ -46,8 +46,8 @@ func (r *runner) tryAgain(ctx, bounded context.Context, open opener) error {
 
 // proven returns an opener whose sessions need no probe.
 func proven(open opener) opener {
-	return func(ctx, bounded context.Context) (*session, error) {
-		s, err := open(ctx, bounded)
+	return func(ctx, checkCtx context.Context) (*session, error) {
+		s, err := open(ctx, checkCtx)
 		if err != nil {
 			return nil, err
 		}

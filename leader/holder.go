@@ -18,13 +18,13 @@ type holder struct {
 }
 
 // reportHolder logs who has the lock, once until this replica gets it. It helps if that is no replica of this service.
-func (r *runner) reportHolder(ctx, bounded context.Context, open opener) {
+func (r *runner) reportHolder(ctx, checkCtx context.Context, open opener) {
 	if r.reportedHolder || ctx.Err() != nil {
 		return
 	}
 	r.reportedHolder = true
 
-	holders, err := r.lookForLeader(ctx, bounded, open)
+	holders, err := r.lookForLeader(ctx, checkCtx, open)
 	if err != nil || len(holders) == 0 {
 		return
 	}
@@ -38,22 +38,22 @@ func (r *runner) reportHolder(ctx, bounded context.Context, open opener) {
 
 // lookForLeader asks the server who has the lock. It releases its connection before it returns, because the Logger may
 // panic.
-func (r *runner) lookForLeader(ctx, bounded context.Context, open opener) ([]holder, error) {
+func (r *runner) lookForLeader(ctx, checkCtx context.Context, open opener) ([]holder, error) {
 	if !r.route.isDirect { // the statement can tie the connection to its backend
 		open = r.connect
 	}
 
-	s, err := open(ctx, bounded)
+	s, err := open(ctx, checkCtx)
 	if err != nil {
 		return nil, err
 	}
 	defer s.release()
-	return s.lookForHolders(bounded, r.statements.leaders())
+	return s.lookForHolders(checkCtx, r.statements.leaders())
 }
 
 // lookForHolders asks the server for holders of a lock.
-func (s *session) lookForHolders(bounded context.Context, statement string) ([]holder, error) {
-	result, err := safesql.Query(bounded, s.conn, statement)
+func (s *session) lookForHolders(checkCtx context.Context, statement string) ([]holder, error) {
+	result, err := safesql.Query(checkCtx, s.conn, statement)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 // verify asks the server whether the lock session is still there. If it is, verify renews the term and returns it.
 // Otherwise it returns why the lock is lost. During a stop or a step-down it returns neither.
-func (r *runner) verify(ctx, bounded context.Context) (*term, error) {
+func (r *runner) verify(ctx, checkCtx context.Context) (*term, error) {
 	sent := time.Now()
 	t := r.elector.currentOrExpire()
 	if t == nil { // another goroutine has ended the term since the last check
@@ -22,13 +22,13 @@ func (r *runner) verify(ctx, bounded context.Context) (*term, error) {
 		}
 	}
 
-	err := r.verifyHeld(bounded, t)
+	err := r.verifyHeld(checkCtx, t)
 	switch {
 	case r.elector.stopping(ctx):
 		return nil, nil
 	case errors.Is(err, errSharedSession):
 		r.elector.endTerm() // before another replica can get the lock
-		r.terminateLockBackend(bounded)
+		r.terminateLockBackend(checkCtx)
 		return nil, err
 	case err != nil:
 		return nil, err
@@ -40,18 +40,18 @@ func (r *runner) verify(ctx, bounded context.Context) (*term, error) {
 
 // verifyHeld asks the server on the lock connection. If there is no answer in time, it ends the term first and only
 // then gives up the connection.
-func (r *runner) verifyHeld(bounded context.Context, t *term) error {
-	cut, cancel := context.WithCancelCause(context.WithoutCancel(bounded))
+func (r *runner) verifyHeld(checkCtx context.Context, t *term) error {
+	cut, cancel := context.WithCancelCause(context.WithoutCancel(checkCtx))
 	defer cancel(nil)
-	disarm := context.AfterFunc(bounded, func() {
+	disarm := context.AfterFunc(checkCtx, func() {
 		r.elector.endTermOf(t)
-		cancel(context.Cause(bounded))
+		cancel(context.Cause(checkCtx))
 	})
 
 	err := r.held.verify(cut)
 	isInTime := disarm()
 	if err == nil && !isInTime {
-		return context.Cause(bounded)
+		return context.Cause(checkCtx)
 	}
 	return err
 }
