@@ -175,7 +175,7 @@ func TestDialFuncThatIgnoresItsContextDoesNotBlockRun(t *testing.T) {
 	})
 }
 
-// R11: If DialFunc panics during the second look, the panic reaches the caller of Run.
+// R11: If DialFunc panics during the primary check, the panic reaches the caller of Run.
 func TestPanicInDialFuncReachesCaller(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		var armed atomic.Bool

@@ -34,12 +34,14 @@ func takeLock(t *testing.T, admin *pgx.Conn) {
 }
 
 // requireOneRoundTrip observes a thousand checks. Each one must send the same single statement on an existing
-// connection, and change nothing on the server. In 12 checks, a replica may open that many connections for a second
-// look.
+// connection, and change nothing on the server. In 12 checks, a replica may open that many connections for a primary
+// check.
 //
 // On a busy machine, a check can time out. That costs a connection (R7) or the term (R8), so the test then ignores the
 // replica for a while.
-func requireOneRoundTrip(t *testing.T, name, statement string, looks int, admin *pgx.Conn, replicas []*tracedReplica) {
+func requireOneRoundTrip(t *testing.T, name, statement string, primaryChecks int, admin *pgx.Conn,
+	replicas []*tracedReplica,
+) {
 	t.Helper()
 	checks, length, quietSamples := 0, 0, 0
 	for begin := time.Now(); checks < checkCount || quietSamples == 0; {
@@ -52,8 +54,8 @@ func requireOneRoundTrip(t *testing.T, name, statement string, looks int, admin 
 			if s.lines[i] > 0 {
 				continue
 			}
-			most := looks * (1 + len(sent)/12)
-			sent = slices.DeleteFunc(sent, isSecondLook)
+			most := primaryChecks * (1 + len(sent)/12)
+			sent = slices.DeleteFunc(sent, isPrimaryCheck)
 			requireChecks(t, sent, statement, s.took)
 			if s.opened[i] > most {
 				t.Fatalf("a replica opened %d connections", s.opened[i])
@@ -71,7 +73,7 @@ func requireOneRoundTrip(t *testing.T, name, statement string, looks int, admin 
 		"no new connection, no byte of WAL, no transaction id\n", name, checks, length)
 }
 
-func isSecondLook(statement string) bool { return strings.Contains(statement, "'other server'") }
+func isPrimaryCheck(statement string) bool { return strings.Contains(statement, "'other server'") }
 
 // sample has the statements and events of all replicas during some checks.
 type sample struct {
@@ -194,7 +196,7 @@ func TestCostOfStandbyCheck(t *testing.T) {
 }
 
 // R4, R8: A leader's check is one round trip on the lock connection. It writes nothing. The leader opens no other
-// connection, except for its second look.
+// connection, except for its primary check.
 func TestCostOfLeaderCheck(t *testing.T) {
 	t.Parallel()
 	server, admin := startQuietServer(t)
@@ -231,7 +233,7 @@ func TestCostOfPoolPings(t *testing.T) {
 			r.run(t)
 			measureWithoutWarnings(t, []*replica{r.replica}, func() (verify func()) {
 				n := len(r.awaitStatements(t, 1))
-				const first = 4 // at most, after the first one: those of a new term, and the second look
+				const first = 4 // at most, after the first one: those of a new term, and the primary check
 				from := len(r.awaitStatements(t, n+first))
 				sent := r.awaitStatements(t, from+c.pings+checks)[from : from+c.pings+checks]
 				return func() {

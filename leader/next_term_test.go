@@ -15,8 +15,8 @@ import (
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
-// R31: Each term begins with a look, however recent the last one is. A new Run also remembers the last fence.
-func TestNextRunLooksAgainAndRemembersTheFence(t *testing.T) {
+// R31: Each term begins with a primary check, however recent the last one is. A new Run also remembers the last fence.
+func TestNextRunChecksThePrimaryAgainAndRemembersTheFence(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
 		a := newReplica(t, server.Client("a").Pool(t), interval)
 		var fence uint64
@@ -27,7 +27,7 @@ func TestNextRunLooksAgainAndRemembersTheFence(t *testing.T) {
 			synctest.Wait()
 
 			for what, text := range map[string]string{
-				"look":                       "'other server'",
+				"primary check":              "'other server'",
 				"request for a higher fence": fmt.Sprintf(", %d) | 1", fence+1),
 			} {
 				hasText := func(s leadertest.Statement) bool { return strings.Contains(s.SQL, text) }
@@ -52,7 +52,7 @@ func TestReplicaGivesUpALockWhoseTermCouldNotBegin(t *testing.T) {
 		client := server.Client("a")
 		pool := client.Pool(t, func(c *pgxpool.Config) {
 			c.BeforeConnect = func(context.Context, *pgx.ConnConfig) error {
-				if holder(server) == "a" { // the first look
+				if holder(server) == "a" { // the first primary check
 					client.Delay(delay)
 				}
 				return nil

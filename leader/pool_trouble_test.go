@@ -114,7 +114,7 @@ func TestBeforeConnectThatHangsLeavesTheLeaderAlone(t *testing.T) {
 				return nil
 			}
 		}), interval).run(t)
-		for range 102 { // a look is under way at the end
+		for range 102 { // a primary check is under way at the end
 			time.Sleep(interval)
 			if !r.IsLeader() {
 				t.Fatalf("no leader; log: %q", r.logs.With(""))

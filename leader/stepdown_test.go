@@ -69,7 +69,7 @@ func TestStepDownWaitsUntilLockConnectionCloses(t *testing.T) {
 			})
 		})
 		a := newReplica(t, pool, interval).run(t)
-		time.Sleep(interval - time.Millisecond) // the connection of the first look closes too
+		time.Sleep(interval - time.Millisecond) // the connection of the first primary check closes too
 		a.requireLeader(t)
 		closed.Store(false)
 		if err := a.StepDown(t.Context(), time.Hour); err != nil {

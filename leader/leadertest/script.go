@@ -23,7 +23,7 @@ var (
 		`)?)\)`)
 	pidComparison   = regexp.MustCompile(`pg_backend_pid\(\) <> (\d+) `)
 	beginTerm       = regexp.MustCompile(`^SELECT CASE WHEN NOT pg_try_advisory_xact_lock\((` + number + `)\)`)
-	secondLook      = regexp.MustCompile(`WHEN pg_try_advisory_xact_lock_shared\((` + number + `)\) THEN 'free'`)
+	primaryCheck    = regexp.MustCompile(`WHEN pg_try_advisory_xact_lock_shared\((` + number + `)\) THEN 'free'`)
 	startedAt       = regexp.MustCompile(` <> (\d+) THEN 'other server'`)
 	smallestNumber  = regexp.MustCompile(`greatest\(.*, (\d+)\)`)
 	setIdleTimeout  = regexp.MustCompile(`set_config\('idle_session_timeout', '(\d+)', false\)`)
@@ -71,8 +71,9 @@ func (sess *session) executeLocked(sql string) []pgproto3.BackendMessage {
 		return []pgproto3.BackendMessage{&pgproto3.CommandComplete{CommandTag: []byte("SET")}}
 	case beginTerm.MatchString(sql):
 		return withKey(beginTerm, sql, sess.beginStatementLocked)
-	case secondLook.MatchString(sql):
-		return withKey(secondLook, sql, func(k lockkey.Key) []pgproto3.BackendMessage { return sess.lookLocked(k, sql) })
+	case primaryCheck.MatchString(sql):
+		check := func(k lockkey.Key) []pgproto3.BackendMessage { return sess.checkPrimaryLocked(k, sql) }
+		return withKey(primaryCheck, sql, check)
 	case strings.HasPrefix(sql, "--"):
 		return []pgproto3.BackendMessage{&pgproto3.EmptyQueryResponse{}}
 	case poolerQuestion.MatchString(sql):
@@ -183,8 +184,8 @@ func (sess *session) beginStatementLocked(barrier lockkey.Key) []pgproto3.Backen
 	return oneValue("free")
 }
 
-// lookLocked answers whether the term goes on.
-func (sess *session) lookLocked(term lockkey.Key, sql string) []pgproto3.BackendMessage {
+// checkPrimaryLocked answers whether the term goes on.
+func (sess *session) checkPrimaryLocked(term lockkey.Key, sql string) []pgproto3.BackendMessage {
 	_, taken := sess.server.locks[term]
 	switch {
 	case sess.server.recovery:

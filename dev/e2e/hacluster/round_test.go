@@ -16,7 +16,7 @@ import (
 const (
 	maxNoLeader         = 5 * checkInterval
 	maxNoWrite          = testapp.ResumeIntervals * checkInterval
-	secondLook          = 12 * checkInterval // more, if the old primary goes on
+	primaryCheck        = 12 * checkInterval // more, if the old primary goes on
 	maxExporterWrong    = 2 * time.Second    // two polls
 	maxExporterWrongOld = 30 * time.Second
 )
@@ -116,7 +116,7 @@ func (r *run) strike(ctx context.Context, f fault, primary *hacluster.Node, roun
 // close the connections that hang.
 func (r *run) awaitResumption(ctx context.Context) {
 	promoted := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, 2*addressMoves+maxNoWrite+secondLook)
+	ctx, cancel := context.WithTimeout(ctx, 2*addressMoves+maxNoWrite+primaryCheck)
 	defer cancel()
 	for _, d := range r.deployments {
 		for d.lastResumed().Before(promoted) {
@@ -168,7 +168,7 @@ func (r *run) settle(ctx context.Context) error {
 func (d *deployment) limits(twoPrimaries bool) (noLeader, noWrite time.Duration) {
 	var more time.Duration
 	if twoPrimaries {
-		more = secondLook
+		more = primaryCheck
 	}
 	if d.busy {
 		return maxNoWrite + more, settleTimeout

@@ -22,7 +22,7 @@ import (
 )
 
 // The address of the database moves to another server, and the old one stays up. The old leader, who still
-// has its session, stops after its second look. Until then the guard refuses its transactions on the new server. No
+// has its session, stops after its primary check. Until then the guard refuses its transactions on the new server. No
 // replica leads on the old server afterwards, though their pools had idle sessions there.
 func TestFaultAddressMovesToAnotherServer(t *testing.T) {
 	t.Parallel()
@@ -75,7 +75,7 @@ func awaitNoSessions(t *testing.T, db *pgtest.DB) {
 }
 
 // A server that shuts down in smart mode keeps its sessions but refuses new ones. Its leader steps down at the
-// second look. No other replica leads there on an idle session of its pool, so the server can stop.
+// primary check. No other replica leads there on an idle session of its pool, so the server can stop.
 func TestFaultServerShutsDownInSmartMode(t *testing.T) {
 	t.Parallel()
 	db := clusterWithWork(t)
@@ -111,7 +111,7 @@ func (c slipConn) Write(message []byte) (int, error) {
 	return len(message), err
 }
 
-// The server keeps the leader's session but drops its locks. The leader steps down at the second look.
+// The server keeps the leader's session but drops its locks. The leader steps down at the primary check.
 func TestFaultServerDropsTheLocksOfASession(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)

@@ -66,9 +66,9 @@ func TestLeaderLeavesAServerThatNewConnectionsDoNotReach(t *testing.T) {
 	}
 }
 
-// R10, R31: If a new connection hangs during the second look, a stop or a step-down does not wait for it. There is time
-// to unlock. This holds for both context watchers.
-func TestReleaseDuringSecondLookUnlocksAtOnce(t *testing.T) {
+// R10, R31: If a new connection hangs during the primary check, a stop or a step-down does not wait for it. There is
+// time to unlock. This holds for both context watchers.
+func TestReleaseDuringPrimaryCheckUnlocksAtOnce(t *testing.T) {
 	for name, configure := range contextWatchers() {
 		for _, stepsDown := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/step-down %v", name, stepsDown), func(t *testing.T) {
