@@ -31,7 +31,7 @@ func (r *runner) listenAndTryAgain(ctx, checkCtx context.Context, s *session, op
 	return r.tryAgain(ctx, checkCtx, open)
 }
 
-// tryAgain is tryLock after a detour. If a pooler is in between, it has just proven that it keeps sessions.
+// tryAgain is tryLock after either preparation. If a pooler is in between, it has just proven that it keeps sessions.
 func (r *runner) tryAgain(ctx, checkCtx context.Context, open opener) error {
 	if r.route.isDirect {
 		return r.tryLock(ctx, checkCtx, open)

@@ -23,8 +23,8 @@ const (
 	outcomeOtherServer = "other server" // than the one that granted the lock
 )
 
-// answer is what the server says to the lock statement or to a primary check.
-type answer struct {
+// lockResult is what the server says to the lock statement or to a primary check.
+type lockResult struct {
 	outcome string
 	grant   grant       // only with outcomeGranted
 	clock   serverClock // zero if the answer has none
@@ -44,26 +44,26 @@ type serverClock struct {
 	server string // when the server started, which tells it from others
 }
 
-// parseAnswer reads one of these forms. The server of package leadertest sends no clock.
+// parseLockResult reads one of these forms. The server of package leadertest sends no clock.
 //
 //	other server
 //	refused@<now> <server>
 //	granted <pid> <number> <started> <database> @<now> <server>
-func parseAnswer(text string) (answer, error) {
+func parseLockResult(text string) (lockResult, error) {
 	outcome, clock, _ := strings.Cut(text, "@")
-	a := answer{outcome: outcome, clock: parseClock(clock)}
+	res := lockResult{outcome: outcome, clock: parseClock(clock)}
 
 	word, details, _ := strings.Cut(outcome, " ")
 	if word != outcomeGranted {
-		return a, nil
+		return res, nil
 	}
 
-	a.outcome = outcomeGranted
-	g := &a.grant
+	res.outcome = outcomeGranted
+	g := &res.grant
 	if _, err := fmt.Sscanf(details, "%d %d %d %d", &g.pid, &g.number, &g.started, &g.database); err != nil {
-		return answer{}, fmt.Errorf("unexpected grant %q of the lock statement: %w", details, err)
+		return lockResult{}, fmt.Errorf("unexpected grant %q of the lock statement: %w", details, err)
 	}
-	return a, nil
+	return res, nil
 }
 
 // parseClock reads the value of clockSQL.

@@ -9,7 +9,7 @@ import (
 )
 
 // A standby must not depend on a pool that is full, hangs, or leads to a replaced server. It then asks for the lock on
-// a connection outside the pool. [chooser] decides, and this file carries its decisions out.
+// a connection outside the pool. [connSelector] decides, and this file carries its decisions out.
 
 // opener returns the function that gets a connection from this source.
 func (r *runner) opener(from source) opener {
@@ -23,21 +23,21 @@ func (r *runner) opener(from source) opener {
 	}
 }
 
-// fallBack returns the source for the next try of this check. err is the result of the last try.
-func (r *runner) fallBack(checkCtx context.Context, last source, err error) source {
+// nextSource returns the source for the next try of this check. err is the result of the last try.
+func (r *runner) nextSource(checkCtx context.Context, last source, err error) source {
 	if err != nil && last == fromSpare {
 		r.closeSpare()
 	}
 
-	next, resetPool := r.chooser.next(time.Now(), last, r.resultOf(checkCtx, err))
+	next, resetPool := r.connSelector.next(time.Now(), last, r.resultOf(checkCtx, err))
 	if resetPool {
 		r.pool.Reset()
 	}
 	return next
 }
 
-// resultOf tells the chooser what the error of tryLock means.
-func (r *runner) resultOf(checkCtx context.Context, err error) result {
+// resultOf tells the selector what the error of tryLock means.
+func (r *runner) resultOf(checkCtx context.Context, err error) tryResult {
 	switch {
 	case err == nil && r.state == stateGranted:
 		return gotLock

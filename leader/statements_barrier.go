@@ -10,7 +10,7 @@ import (
 // readsLocks precedes each statement that reads pg_locks.
 const readsLocks sqlblock.Block = `
 	-- Allow a large lock table, whatever statement_timeout and temp_file_limit the role has. The timeout is
-	-- successionTimeout. The memory is enough for a million locks, and is used only as needed.
+	-- barrierWaitTimeout. The memory is enough for a million locks, and is used only as needed.
 	SET LOCAL statement_timeout = '10s';
 	SET LOCAL work_mem = '256MB';`
 

@@ -17,13 +17,13 @@ import (
 // barrierPause is the time between two questions for the barrier.
 const barrierPause = 20 * time.Millisecond
 
-// successionTimeout is how long the server may take to answer a replica that waits for its term, if that is more than
+// barrierWaitTimeout is how long the server may take to answer a replica that waits for its term, if that is more than
 // an interval. The answer needs pg_locks, and to read a million rows takes seconds on a busy machine. If the replica
 // were cut off instead, the server would free its lock after four intervals as usual.
-const successionTimeout = 10 * time.Second
+const barrierWaitTimeout = 10 * time.Second
 
-// succession is the state of a replica that has the lock and waits for its term.
-type succession struct {
+// barrierWait is the state of a replica that has the lock and waits for its term.
+type barrierWait struct {
 	granted  time.Time
 	pause    time.Duration // until the next question for the barrier
 	reported bool          // a log line has told what the replica waits for
@@ -41,7 +41,7 @@ func (r *runner) clearWayForTerm(ctx, checkCtx context.Context) (canBegin bool, 
 	case err != nil:
 		return false, sent, err
 	case outcome == outcomeBlocked:
-		r.succession.pause = barrierPause
+		r.barrierWait.pause = barrierPause
 		r.primaryChecks.next = sent // the last primary check may be old when the term begins
 		r.metrics.waits.Set(1)
 		return false, sent, r.removeBlockers(ctx, checkCtx)
@@ -62,10 +62,10 @@ func (r *runner) clearWayForTerm(ctx, checkCtx context.Context) (canBegin bool, 
 func (r *runner) removeBlockers(ctx, checkCtx context.Context) error {
 	const patience = 4 // check intervals
 
-	s := &r.succession
+	w := &r.barrierWait
 	now := time.Now()
-	waited := now.Sub(s.granted)
-	if now.Before(s.nextList) || waited < r.interval/4 { // most waits are short
+	waited := now.Sub(w.granted)
+	if now.Before(w.nextList) || waited < r.interval/4 { // most waits are short
 		return nil
 	}
 
@@ -79,12 +79,12 @@ func (r *runner) removeBlockers(ctx, checkCtx context.Context) error {
 		return nil
 	}
 
-	before := s.blockers
-	s.blockers = blockers
-	s.nextList = now.Add(r.interval)
+	before := w.blockers
+	w.blockers = blockers
+	w.nextList = now.Add(r.interval)
 
-	if !s.reported {
-		s.reported = true
+	if !w.reported {
+		w.reported = true
 		r.logger.InfoContext(ctx, "background leader waits for transactions of earlier terms",
 			slog.String("blockers", names(blockers)))
 	}
@@ -93,8 +93,8 @@ func (r *runner) removeBlockers(ctx, checkCtx context.Context) error {
 	}
 
 	left := r.endBlockers(checkCtx, blockers, before)
-	if len(left) > 0 && len(before) > 0 && !s.warned {
-		s.warned = true
+	if len(left) > 0 && len(before) > 0 && !w.warned {
+		w.warned = true
 		r.logger.WarnContext(ctx, cannotEnd, slog.String("blockers", names(left)))
 	}
 	return nil
