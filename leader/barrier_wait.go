@@ -36,7 +36,7 @@ type barrierWait struct {
 // it also returns when the term's first check was sent. If not, it schedules the next try and sets the waiting gauge.
 func (r *runner) clearWayForTerm(ctx, checkCtx context.Context) (canBegin bool, sent time.Time, _ error) {
 	sent = time.Now()
-	outcome, err := r.held.ask(checkCtx, r.statements.begin(r.held.number))
+	outcome, err := r.held.ask(checkCtx, r.statements.begin(r.held.fence))
 	switch {
 	case err != nil:
 		return false, sent, err
@@ -131,7 +131,7 @@ const cannotEnd = "background leader cannot end transactions of earlier terms"
 // endLeftovers ends the sessions whose transactions have the mark of an earlier term. They cannot commit any more, but
 // their row locks could block the work of this term for hours. What it cannot end, the next primary check tries again.
 func (r *runner) endLeftovers(ctx, checkCtx context.Context, s *session) {
-	rows := r.statements.isLeftover(r.held.number)
+	rows := r.statements.isLeftover(r.held.fence)
 	left, err := s.lookForHolders(checkCtx, holders(rows, "pg_signal_backend"))
 	left = slices.DeleteFunc(left, func(b holder) bool {
 		_, err := safesql.Query(checkCtx, s.conn, terminate(b.pid, rows))

@@ -16,7 +16,7 @@ import (
 // restarts and failovers, unless the clock of the server goes back or that of the new server is behind.
 func (e *Elector) Fence() (uint64, bool) {
 	if t := e.currentOrExpire(); t != nil {
-		return t.Number, true
+		return t.Fence, true
 	}
 	return 0, false
 }
@@ -28,5 +28,5 @@ func FenceFrom(ctx context.Context) (uint64, bool) {
 	if t == nil {
 		return 0, false
 	}
-	return t.Number, true
+	return t.Fence, true
 }

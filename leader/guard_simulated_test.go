@@ -23,17 +23,17 @@ func TestGuardKeepsTermsInOrder(t *testing.T) {
 				var last uint64
 				commits, late, terms := 0, 0, 0
 				server.ObserveCommits(func(tx leadertest.Transaction) {
-					var number uint64
-					if _, err := fmt.Sscanf(tx.Statements[0], "INSERT INTO work VALUES (%d)", &number); err != nil {
+					var fence uint64
+					if _, err := fmt.Sscanf(tx.Statements[0], "INSERT INTO work VALUES (%d)", &fence); err != nil {
 						t.Error(err)
 					}
 					commits++
 					switch {
-					case number < last:
+					case fence < last:
 						late++
-					case number > last:
+					case fence > last:
 						terms++
-						last = number
+						last = fence
 					}
 				})
 				ctx, stop := context.WithCancel(context.Background())
@@ -66,7 +66,7 @@ func TestGuardKeepsTermsInOrder(t *testing.T) {
 	}
 }
 
-// writeForEver writes with the number of the last term of r, and never stops because that term has ended.
+// writeForEver writes with the fence of the last term of r, and never stops because that term has ended.
 func writeForEver(ctx context.Context, server *leadertest.Server, r *replica, pool leaderPool, guarded bool) {
 	term := context.Background()
 	for ctx.Err() == nil {
@@ -77,11 +77,11 @@ func writeForEver(ctx context.Context, server *leadertest.Server, r *replica, po
 		} else {
 			cancel()
 		}
-		number, ok := leader.FenceFrom(term)
+		fence, ok := leader.FenceFrom(term)
 		if !ok {
 			continue
 		}
-		insert := fmt.Sprintf("INSERT INTO work VALUES (%d)", number)
+		insert := fmt.Sprintf("INSERT INTO work VALUES (%d)", fence)
 		server.Script(insert, "")
 		write := func(tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, insert)

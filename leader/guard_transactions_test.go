@@ -136,8 +136,8 @@ func TestPostgresGuardRefusesATransactionOnAnotherServer(t *testing.T) {
 	term := termOf(t, newReplica(t, servers[0].Pool(t), shortInterval).run(t))
 	there := newReplica(t, servers[1].Pool(t), shortInterval).run(t)
 	awaitLeader(t, there) // so that the other server has a leader too
-	number, _ := leader.FenceFrom(term)
-	equal := lockkey.BackgroundLeader().Term(number).String() // as if both terms had begun in the same microsecond
+	fence, _ := leader.FenceFrom(term)
+	equal := lockkey.BackgroundLeader().Term(fence).String() // as if both terms had begun in the same microsecond
 	if _, err := servers[1].Connect(t).Exec(t.Context(), "SELECT pg_advisory_lock("+equal+")"); err != nil {
 		t.Fatal(err)
 	}

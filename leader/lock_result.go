@@ -33,7 +33,7 @@ type lockResult struct {
 // grant describes the session that got the lock, and its term.
 type grant struct {
 	pid      uint32 // of the backend
-	number   uint64 // of the term
+	fence    uint64 // of the term
 	started  int64  // when the server started, in microseconds since 1970
 	database int32  // a hash of the database's name
 }
@@ -48,7 +48,7 @@ type serverClock struct {
 //
 //	other server
 //	refused@<now> <server>
-//	granted <pid> <number> <started> <database> @<now> <server>
+//	granted <pid> <fence> <started> <database> @<now> <server>
 func parseLockResult(text string) (lockResult, error) {
 	outcome, clock, _ := strings.Cut(text, "@")
 	res := lockResult{outcome: outcome, clock: parseClock(clock)}
@@ -60,7 +60,7 @@ func parseLockResult(text string) (lockResult, error) {
 
 	res.outcome = outcomeGranted
 	g := &res.grant
-	if _, err := fmt.Sscanf(details, "%d %d %d %d", &g.pid, &g.number, &g.started, &g.database); err != nil {
+	if _, err := fmt.Sscanf(details, "%d %d %d %d", &g.pid, &g.fence, &g.started, &g.database); err != nil {
 		return lockResult{}, fmt.Errorf("unexpected grant %q of the lock statement: %w", details, err)
 	}
 	return res, nil

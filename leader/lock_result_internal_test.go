@@ -8,7 +8,7 @@ import (
 func TestParseLockResultReadsEachForm(t *testing.T) {
 	const clockText = "@1700000000.250000 1600000000.000001"
 	clock := serverClock{now: time.Unix(1700000000, 250e6), server: "1600000000.000001"}
-	granted := grant{pid: 42, number: 1700000000250001, started: 1600000000000001, database: -7}
+	granted := grant{pid: 42, fence: 1700000000250001, started: 1600000000000001, database: -7}
 
 	for text, want := range map[string]lockResult{
 		"other server":        {outcome: outcomeOtherServer},

@@ -27,7 +27,7 @@ const inThisDatabase = `locktype = 'advisory' AND granted ` +
 
 // begin answers whether the term of the session that has the lock can begin. On the way, it exchanges the leader lock
 // for a shared one, and back. So close the session after any answer other than free, leftovers or blocked.
-func (s statements) begin(number uint64) string {
+func (s statements) begin(fence uint64) string {
 	const sql = readsLocks + `
 		SELECT CASE
 		  -- Take the barrier for the length of this statement. That succeeds when no guarded transaction is open.
@@ -69,7 +69,7 @@ func (s statements) begin(number uint64) string {
 	return sqlblock.Render(sql, sqlblock.Values{
 		"barrier":        s.barrier,
 		"key":            s.key,
-		"isLeftover":     s.isLeftover(number),
+		"isLeftover":     s.isLeftover(fence),
 		"isLeaderLock":   s.isLeaderLock,
 		"isTermOrMarker": s.isTermOrMarker,
 		"inThisDatabase": inThisDatabase,
@@ -77,9 +77,9 @@ func (s statements) begin(number uint64) string {
 }
 
 // isLeftover is the condition for rows of pg_locks that show the marker of another term than this one.
-func (s statements) isLeftover(number uint64) string {
+func (s statements) isLeftover(fence uint64) string {
 	const sql = `$isTermOrMarker AND mode = 'ShareLock' AND objid::int8 % 4 = 2 AND objid <> $marker`
-	return sqlblock.Render(sql, sqlblock.Values{"isTermOrMarker": s.isTermOrMarker, "marker": guardtx.Marker(number)})
+	return sqlblock.Render(sql, sqlblock.Values{"isTermOrMarker": s.isTermOrMarker, "marker": guardtx.Marker(fence)})
 }
 
 // leaders lists what holds the leader lock.
@@ -158,7 +158,7 @@ func endTransaction(pid uint32, start int64) string {
 }
 
 // endMarked returns [termctx.Term.End], whose statement ends a transaction of this term that has lost its connection.
-func (s statements) endMarked(number uint64) func(pid uint32, start int64) string {
+func (s statements) endMarked(fence uint64) func(pid uint32, start int64) string {
 	const sql = `
 		$isTermOrMarker AND objid = $marker
 
@@ -170,7 +170,7 @@ func (s statements) endMarked(number uint64) func(pid uint32, start int64) strin
 	return func(pid uint32, start int64) string {
 		condition := sqlblock.Render(sql, sqlblock.Values{
 			"isTermOrMarker": s.isTermOrMarker,
-			"marker":         guardtx.Marker(number),
+			"marker":         guardtx.Marker(fence),
 			"pid":            pid,
 			"start":          start,
 		})

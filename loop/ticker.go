@@ -130,7 +130,7 @@ func (t *Ticker) Run(ctx context.Context) error {
 	}
 }
 
-// watchTerms reports the number of each term that begins, if Config.AtTermStart is set. It clears the probe and the
+// watchTerms reports the fence of each term that begins, if Config.AtTermStart is set. It clears the probe and the
 // failures when a term ends, because the next tick can be an hour away.
 func (t *Ticker) watchTerms(ctx context.Context) (_ <-chan uint64, stop func()) {
 	began := make(chan uint64)
@@ -143,7 +143,7 @@ func (t *Ticker) watchTerms(ctx context.Context) (_ <-chan uint64, stop func()) 
 				return
 			}
 			select {
-			case began <- numberOf(term):
+			case began <- fenceOf(term):
 			case <-term.Done():
 			}
 			<-term.Done()
@@ -156,10 +156,10 @@ func (t *Ticker) watchTerms(ctx context.Context) (_ <-chan uint64, stop func()) 
 	return began, func() { cancel(); watching.Wait() }
 }
 
-// numberOf returns the number of the term, or 0 if the Leader is not one of ours.
-func numberOf(term context.Context) uint64 {
+// fenceOf returns the fence of the term, or 0 if the Leader is not one of ours.
+func fenceOf(term context.Context) uint64 {
 	if t := termctx.From(term); t != nil {
-		return t.Number
+		return t.Fence
 	}
 	return 0
 }
@@ -169,7 +169,7 @@ func (t *Ticker) tick(ctx context.Context) bool {
 	var called, panicked bool
 	var took time.Duration
 	kept, err := t.config.Leader.Do(t.runner.Named(ctx), func(term context.Context) (err error) {
-		called, t.lastTerm = true, numberOf(term)
+		called, t.lastTerm = true, fenceOf(term)
 		start := time.Now()
 		panicked, err = t.runner.Call(term, t.pass)
 		took = time.Since(start)

@@ -119,7 +119,7 @@ func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (bega
 		place.Keep(conn) // for the job's transaction
 		return guardtx.RunOn(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
 			if err := tx.QueryRow(ctx, fmt.Sprintf(beginSQL, a.table), t.Election, j.config.Name, r.due,
-				jobtable.Shorten(t.Replica), t.Number, a.failures, a.interruptions, failure, a.hasNoEnd).Scan(&began); err != nil {
+				jobtable.Shorten(t.Replica), t.Fence, a.failures, a.interruptions, failure, a.hasNoEnd).Scan(&began); err != nil {
 				return err
 			}
 			return tx.QueryRow(ctx, fmt.Sprintf(stillDueSQL, j.table), t.Election, j.config.Name, r.due).Scan()

@@ -100,7 +100,7 @@ func parseIdentity(answer string, told uint32) (pid uint32, start int64) {
 
 // Grant is what the server has said when it granted the lock.
 type Grant struct {
-	Number   uint64 // of the term
+	Fence    uint64 // of the term
 	Started  int64  // when the server started, in microseconds since 1970
 	Database int32  // a hash of the database's name
 }
@@ -110,8 +110,8 @@ func NewTerm(election lockkey.Key, g Grant, idleMillis int64) termctx.Term {
 	values := sqlblock.Values{
 		"started":       time.UnixMicro(g.Started).UTC().Format("2006-01-02 15:04:05.999999"),
 		"database":      g.Database,
-		"termKey":       election.Term(g.Number),
-		"marker":        election.Term(uint64(Marker(g.Number))),
+		"termKey":       election.Term(g.Fence),
+		"marker":        election.Term(uint64(Marker(g.Fence))),
 		"barrier":       election.Barrier(),
 		"idleMillis":    idleMillis,
 		"identity":      identity,
@@ -120,7 +120,7 @@ func NewTerm(election lockkey.Key, g Grant, idleMillis int64) termctx.Term {
 		"otherDatabase": otherDatabase,
 	}
 	return termctx.Term{
-		Number:    g.Number,
+		Fence:     g.Fence,
 		Election:  election.String(),
 		Passed:    new(atomic.Bool),
 		Failed:    new(atomic.Bool),

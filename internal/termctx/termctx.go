@@ -19,7 +19,7 @@ var ErrNoTerm = errors.New("leader: the context does not belong to a term: get i
 
 // Term is what the packages leader and schedule need to know of a term.
 type Term struct {
-	Number   uint64    // see leader.Elector.Fence
+	Fence    uint64    // see leader.Elector.Fence
 	Election string    // the key of its lock
 	Replica  string    // see leader.Config.Name
 	Jobs     *sync.Map // the names of the scheduled jobs that run in the term, and what they share

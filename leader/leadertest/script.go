@@ -25,7 +25,7 @@ var (
 	beginTerm       = regexp.MustCompile(`^SELECT CASE WHEN NOT pg_try_advisory_xact_lock\((` + number + `)\)`)
 	primaryCheck    = regexp.MustCompile(`WHEN pg_try_advisory_xact_lock_shared\((` + number + `)\) THEN 'free'`)
 	startedAt       = regexp.MustCompile(` <> (\d+) THEN 'other server'`)
-	smallestNumber  = regexp.MustCompile(`greatest\(.*, (\d+)\)`)
+	smallestFence   = regexp.MustCompile(`greatest\(.*, (\d+)\)`)
 	setIdleTimeout  = regexp.MustCompile(`set_config\('idle_session_timeout', '(\d+)', false\)`)
 	setToken        = regexp.MustCompile(`set_config\('plexsphere\.leader', '(\w+)', false\)`)
 	notifyCall      = regexp.MustCompile(`pg_notify\('(\w+)', ''\)`)
@@ -149,7 +149,7 @@ func (sess *session) electorStatementLocked(sql string) []pgproto3.BackendMessag
 		if !sess.tryLockLocked(key) {
 			return oneValue("refused")
 		}
-		atLeast, err := strconv.ParseInt(smallestNumber.FindStringSubmatch(sql)[1], 10, 64)
+		atLeast, err := strconv.ParseInt(smallestFence.FindStringSubmatch(sql)[1], 10, 64)
 		if err != nil {
 			return []pgproto3.BackendMessage{failure("22003", err.Error())}
 		}

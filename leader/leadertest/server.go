@@ -19,7 +19,7 @@ type Server struct {
 	sharedBackend *session // of a pooler in transaction mode
 	stopped       bool
 	lastPID       uint32
-	lastTerm      int64     // the number of the last term
+	lastTerm      int64     // the fence of the last term
 	started       time.Time // as pg_postmaster_start_time
 	sessions      map[uint32]*session
 	locks         map[lockkey.Key]*lock
