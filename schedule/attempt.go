@@ -78,7 +78,7 @@ func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, table string
 		Scan(&due, &began, &a.hasNoEnd, &a.replica, &a.failures, &a.interruptions, &pausedUntil, &commanded, &errorAt)
 	switch {
 	case isUnusable(err):
-		j.board.doWithoutAttempts(term, j, err)
+		j.cache.doWithoutAttempts(term, j, err)
 		return attempt{}, nil
 	case err != nil && !errors.Is(err, pgx.ErrNoRows):
 		return a, j.explain("read", err)
@@ -115,7 +115,7 @@ func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (bega
 			"the job may crash its process, unless the replicas were killed or lost the lock",
 			a.interruptions, a.replica)))
 	}
-	err = j.patiently(term, place, func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
+	err = j.retryOnTimeout(term, place, func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
 		place.Keep(conn) // for the job's transaction
 		return guardtx.RunOn(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
 			if err := tx.QueryRow(ctx, fmt.Sprintf(beginSQL, a.table), t.Election, j.config.Name, r.due,
@@ -129,7 +129,7 @@ func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (bega
 	case errors.Is(err, pgx.ErrNoRows):
 		return began, errChanged
 	case isUnusable(err): // the run matters more than its record
-		j.board.doWithoutAttempts(term, j, err)
+		j.cache.doWithoutAttempts(term, j, err)
 		return time.Time{}, nil
 	default:
 		return began, j.explain("write", err)

@@ -264,7 +264,7 @@ func TestSearchForTheSecondTableBlocksNoConnection(t *testing.T) {
 	var isInjected atomic.Bool
 	pool := db.Pool(t, func(c *pgxpool.Config) {
 		c.ConnConfig.User, c.ConnConfig.Tracer = db.Name, &acquireHook{hook: func(ctx context.Context) {
-			if strings.Contains(string(debug.Stack()), "(*board).look") {
+			if strings.Contains(string(debug.Stack()), "(*rowCache).currentView") {
 				isInjected.Store(true)
 				<-ctx.Done() // as if the other jobs had taken all connections
 			}

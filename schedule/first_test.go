@@ -87,17 +87,17 @@ func TestVanishedRowRepeatsNoRun(t *testing.T) {
 			pool := db.Pool(t)
 			standby, second := newStandby(t, db, pool, spec)
 			standby.run(t, record)
-			standby.awaitThat(t, "a look", func() bool { return pool.Stat().AcquireCount() > 0 })
+			standby.awaitThat(t, "a search", func() bool { return pool.Stat().AcquireCount() > 0 })
 			former, first := newStandby(t, db, db.Pool(t), spec)
 			first.Lead()
 			former.run(t, record)
 			await(t, db, "SELECT count(*) > 2 FROM runs")
-			looks := pool.Stat().AcquireCount()
-			standby.awaitThat(t, "the end of the looks", func() bool {
-				before := looks
+			searches := pool.Stat().AcquireCount()
+			standby.awaitThat(t, "the end of the searches", func() bool {
+				before := searches
 				awaitTime(t, db, time.Now().Add(3*time.Second))
-				looks = pool.Stat().AcquireCount()
-				return looks == before
+				searches = pool.Stat().AcquireCount()
+				return searches == before
 			})
 			first.Lose()
 			for _, elector := range []*leadertest.Elector{second, first} {
@@ -176,7 +176,7 @@ func TestRowOfAnotherElectionDoesNotCount(t *testing.T) {
 	old.awaitLog(t, "lock acquired")
 	pool := db.Pool(t)
 	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), Election: "billing", CheckInterval: time.Second}, pool, spec)
-	r.run(t, record).awaitThat(t, "a look", func() bool { return pool.Stat().AcquireCount() > 0 })
+	r.run(t, record).awaitThat(t, "a search", func() bool { return pool.Stat().AcquireCount() > 0 })
 	led := awaitTime(t, db, time.Now().Add(300*time.Millisecond))
 	old.stop()
 	await(t, db, "SELECT min(due) < "+led+" FROM runs")

@@ -36,8 +36,8 @@ type Job struct {
 	vanished  time.Time // since when the table is missing, if it had the row
 	succeeded time.Time // the latest success that the metrics show
 	planned   time.Time // the due time that this term has last read, until a run begins
-	board     *board    // of this term; nil until the table was found
-	seen      sight     // at the last reading; zero if that has failed
+	cache     *rowCache // of this term; nil until the table was found
+	seen      rowState  // at the last reading; zero if that has failed
 	ended     time.Time // when the last attempt began that this replica has seen end
 	warned    time.Time // when the last interrupted attempt began that the log has named
 	failures  failures  // as far as this term knows
@@ -108,8 +108,8 @@ func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
 	begin := time.Now()
 	r, now, err := j.read(term)
 	exists := err == nil && !r.due.IsZero()
-	if j.seen = (sight{}); exists {
-		j.seen = sight{r.due, r.attempt.commanded, now, time.Now()}
+	if j.seen = (rowState{}); exists {
+		j.seen = rowState{r.due, r.attempt.commanded, now, time.Now()}
 	}
 	isTooFar := exists && j.hasSpec(r) && r.due.After(j.calendar.Next(j.calendar.Next(now)))
 	if isTooFar { // the metric becomes overdue
@@ -133,7 +133,7 @@ func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
 		return j.start(term, r, now)
 	case isTooFar:
 		j.runner.NotDue()
-		return min(r.due.Sub(now), lookEvery), true
+		return min(r.due.Sub(now), rereadEvery), true
 	case exists && j.hasSpec(r):
 		j.runner.NotDue()
 		return r.due.Sub(now), true

@@ -304,7 +304,7 @@ func TestJobIsDueUntilItHasAUsableRow(t *testing.T) {
 			if seconds := dueIn(); seconds > 1 || seconds < -3600 {
 				t.Errorf("due in %.0f seconds, want since the start", seconds)
 			}
-			if name == "row is far ahead" { // the next look comes in a minute
+			if name == "row is far ahead" { // the next reading comes in a minute
 				return
 			}
 			execute(t, db, schedule.TableSQL+grant)

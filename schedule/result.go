@@ -105,9 +105,9 @@ func (j *Job) recordFailure(term context.Context, failure error, record func(tex
 // it. Instead the server ends it if the replica falls silent before the commit. Otherwise the row would stay locked.
 func (j *Job) execute(ctx context.Context, place *room.Place, statement string, values []any) error {
 	const beginRecordSQL = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = %d`
-	silence := min(max(4*interval(ctx), time.Second), maxPatience)
+	silence := min(max(4*interval(ctx), time.Second), maxLimit)
 	options := pgx.TxOptions{BeginQuery: fmt.Sprintf(beginRecordSQL, silence.Milliseconds())}
-	return j.patiently(ctx, place, unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
+	return j.retryOnTimeout(ctx, place, unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
 		return pgx.BeginTxFunc(ctx, conn, options, func(tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, statement, values...)
 			return err

@@ -65,7 +65,7 @@ type row struct {
 
 // read returns the job's row and the database's time. It creates the table if there is none.
 func (j *Job) read(term context.Context) (r row, now time.Time, err error) {
-	err = j.patiently(term, nil, unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
+	err = j.retryOnTimeout(term, nil, unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
 		r, now, err = j.readOn(ctx, conn)
 		return err
 	}))
@@ -96,9 +96,9 @@ func (j *Job) readOn(term context.Context, conn *pgxpool.Conn) (r row, now time.
 	if err != nil {
 		return r, now, j.explain("read", err)
 	}
-	j.board = j.joinBoard(term)
+	j.cache = j.sharedCache(term)
 	isDue := due.Valid && !r.due.After(now)
-	attempts, err := j.board.findAttempts(term, j, conn, isDue)
+	attempts, err := j.cache.findAttempts(term, j, conn, isDue)
 	if attempts != "" && isDue {
 		r.attempt, err = j.readAttempt(term, conn, attempts, r)
 	}
@@ -154,7 +154,7 @@ func (j *Job) wantedTable() string {
 // the same guarded transaction. The row comes first, so that work which commits by itself is not repeated for ever.
 func (j *Job) write(term context.Context, place *room.Place, read, r row, work func(pgx.Tx) error) (result error) {
 	var written time.Time // the due time that the row has if an earlier attempt has committed without an answer
-	err := j.patiently(term, place, func(ctx context.Context, conn *room.Conn, limit *time.Timer) error {
+	err := j.retryOnTimeout(term, place, func(ctx context.Context, conn *room.Conn, limit *time.Timer) error {
 		hasWorked := false
 		err := guardtx.RunOn(ctx, conn, pgx.TxOptions{IsoLevel: j.config.IsoLevel}, func(tx pgx.Tx) error {
 			switch tag, err := tx.Exec(ctx, fmt.Sprintf(writeSQL, j.table), termctx.From(term).Election, j.config.Name,

@@ -14,21 +14,21 @@ import (
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
-// maxPatience is the longest time that a job waits for one answer about its row.
-const maxPatience = time.Minute
+// maxLimit is the longest time that a job waits for one answer about its row.
+const maxLimit = time.Minute
 
 // exchange sends statements on conn, and releases it. Its context ends when the timer fires.
 type exchange func(ctx context.Context, conn *room.Conn, limit *time.Timer) error
 
-// patiently repeats an exchange that gets no answer, each time with twice the limit. A lost connection looks like a
-// slow database. So a short limit gets rid of the first, and only the longest one is a failure.
-func (j *Job) patiently(term context.Context, place *room.Place, send exchange) error {
-	for limit := j.firstLimit(term); limit < maxPatience; limit *= 2 {
+// retryOnTimeout repeats an exchange that gets no answer, each time with twice the limit. A lost connection looks like
+// a slow database. So a short limit gets rid of the first, and only the longest one is a failure.
+func (j *Job) retryOnTimeout(term context.Context, place *room.Place, send exchange) error {
+	for limit := j.firstLimit(term); limit < maxLimit; limit *= 2 {
 		if err := j.try(term, place, limit, send); !errors.Is(err, room.ErrNoAnswer) || term.Err() != nil {
 			return err
 		}
 	}
-	return j.try(term, place, maxPatience, send)
+	return j.try(term, place, maxLimit, send)
 }
 
 // try is the only way in which a job gets a connection. Without a place, the exchange is a record. The limit begins
@@ -64,7 +64,7 @@ func unguarded(use func(context.Context, *pgxpool.Conn) error) exchange {
 
 // firstLimit is how long a job waits for an answer at first.
 func (j *Job) firstLimit(term context.Context) time.Duration {
-	limit := min(2*interval(term), maxPatience)
+	limit := min(2*interval(term), maxLimit)
 	if j.config.Timeout > 0 {
 		limit = min(limit, j.config.Timeout)
 	}

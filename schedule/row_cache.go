@@ -30,9 +30,9 @@ const (
 		NULL::pg_catalog.timestamptz AS commanded_at)`
 )
 
-// board is what the jobs of one term, one pool and one table share. One statement watches all their rows, which costs
-// less than one for each job and notices a command sooner.
-type board struct {
+// rowCache is what the jobs of one term, one pool and one table share. One statement watches all their rows, which
+// costs less than one for each job and notices a command sooner.
+type rowCache struct {
 	attempts atomic.Pointer[string] // the second table, quoted; nil unless it is usable
 	warning  sync.Once
 
@@ -49,11 +49,11 @@ type board struct {
 // view is one reading of the rows of all jobs.
 type view struct {
 	began time.Time
-	rows  map[string]sight // nil after an error
+	rows  map[string]rowState // nil after an error
 }
 
-// sight is what a job has seen of its row.
-type sight struct {
+// rowState is what a job has seen of its row.
+type rowState struct {
 	due, commanded time.Time
 	now, at        time.Time // by the database's clock, and by ours
 }
@@ -65,16 +65,16 @@ func shared[T any](term context.Context, key any, fresh T) T {
 	return typed
 }
 
-func (j *Job) joinBoard(term context.Context) *board {
+func (j *Job) sharedCache(term context.Context) *rowCache {
 	type key struct {
 		pool  *pgxpool.Pool
 		table string
 	}
-	fresh := &board{searching: make(chan struct{}, 1), viewing: make(chan struct{}, 1)}
+	fresh := &rowCache{searching: make(chan struct{}, 1), viewing: make(chan struct{}, 1)}
 	return shared(term, key{j.config.Pool, j.table}, fresh)
 }
 
-// viewEvery is how often the board reads the rows.
+// viewEvery is how often the cache reads the rows.
 func viewEvery(term context.Context) time.Duration {
 	return min(max(interval(term), 100*time.Millisecond), leader.DefaultCheckInterval)
 }
@@ -91,37 +91,37 @@ func take(ctx context.Context, turn chan struct{}) bool {
 
 // findAttempts returns the second table, or nothing if the jobs must do without it. It creates the table if it may. For
 // a job that is due it always searches anew, so that no pause is missed.
-func (b *board) findAttempts(term context.Context, j *Job, conn *pgxpool.Conn, isDue bool) (string, error) {
-	if b.attempts.Load() == nil {
-		if !take(term, b.searching) {
+func (c *rowCache) findAttempts(term context.Context, j *Job, conn *pgxpool.Conn, isDue bool) (string, error) {
+	if c.attempts.Load() == nil {
+		if !take(term, c.searching) {
 			return "", j.explain("find", term.Err())
 		}
-		defer func() { <-b.searching }()
-		if b.attempts.Load() == nil && (isDue || time.Since(b.searched) >= viewEvery(term)) {
-			if err := b.search(term, j, conn); err != nil {
+		defer func() { <-c.searching }()
+		if c.attempts.Load() == nil && (isDue || time.Since(c.searched) >= viewEvery(term)) {
+			if err := c.search(term, j, conn); err != nil {
 				return "", j.explain("find", err)
 			}
-			b.searched = time.Now()
+			c.searched = time.Now()
 		}
 	}
-	if table := b.attempts.Load(); table != nil {
+	if table := c.attempts.Load(); table != nil {
 		return *table, nil
 	}
 	return "", nil
 }
 
-func (b *board) search(term context.Context, j *Job, conn *pgxpool.Conn) error {
+func (c *rowCache) search(term context.Context, j *Job, conn *pgxpool.Conn) error {
 	table := j.attemptsTable()
 	var exists, isUsable, mayCreate bool
 	find := func() error { return conn.QueryRow(term, findAttemptsSQL, table).Scan(&exists, &isUsable, &mayCreate) }
 	if err := find(); err != nil {
 		return err
 	}
-	if !exists && b.wasFound && b.vanished.IsZero() {
-		b.vanished = time.Now()
+	if !exists && c.wasFound && c.vanished.IsZero() {
+		c.vanished = time.Now()
 	}
 	problem := errors.New("the role may not use or create it")
-	if !exists && time.Since(b.vanished) < 2*interval(term) { // a restore may be about to create it
+	if !exists && time.Since(c.vanished) < 2*interval(term) { // a restore may be about to create it
 		return nil
 	} else if !exists && mayCreate {
 		if err := j.createTable(term, conn, AttemptsSQL, jobtable.Attempts, table); err != nil {
@@ -131,10 +131,10 @@ func (b *board) search(term context.Context, j *Job, conn *pgxpool.Conn) error {
 			return err
 		}
 	}
-	if b.wasFound, b.vanished = exists, (time.Time{}); isUsable {
-		b.attempts.Store(&table)
+	if c.wasFound, c.vanished = exists, (time.Time{}); isUsable {
+		c.attempts.Store(&table)
 	} else {
-		b.doWithoutAttempts(term, j, problem)
+		c.doWithoutAttempts(term, j, problem)
 	}
 	return nil
 }
@@ -144,9 +144,9 @@ func (j *Job) attemptsTable() string {
 }
 
 // doWithoutAttempts lets the jobs go on without the second table, until a later search finds it usable.
-func (b *board) doWithoutAttempts(term context.Context, j *Job, cause error) {
-	b.attempts.Store(nil)
-	b.warning.Do(func() {
+func (c *rowCache) doWithoutAttempts(term context.Context, j *Job, cause error) {
+	c.attempts.Store(nil)
+	c.warning.Do(func() {
 		table := j.attemptsTable()
 		hint := fmt.Sprintf("run schedule.AttemptsSQL, and GRANT SELECT, INSERT, UPDATE ON %s TO %s", table, j.role)
 		if isRowSecurity(cause) {
@@ -157,42 +157,42 @@ func (b *board) doWithoutAttempts(term context.Context, j *Job, cause error) {
 	})
 }
 
-// look returns a view that is younger than [viewEvery]. The first job that needs one reads it for all.
-func (b *board) look(term context.Context, j *Job) view {
-	if !take(term, b.viewing) {
+// currentView returns a view that is younger than [viewEvery]. The first job that needs one reads it for all.
+func (c *rowCache) currentView(term context.Context, j *Job) view {
+	if !take(term, c.viewing) {
 		return view{began: time.Now()}
 	}
-	defer func() { <-b.viewing }()
-	if time.Since(b.latest.began) >= viewEvery(term) {
-		b.latest = view{began: time.Now()}
+	defer func() { <-c.viewing }()
+	if time.Since(c.latest.began) >= viewEvery(term) {
+		c.latest = view{began: time.Now()}
 		// Each job meets an error itself when it reads its row.
 		_ = j.try(term, nil, j.firstLimit(term), unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
-			b.latest = view{began: time.Now()}
-			b.latest.rows = b.list(ctx, j, conn)
+			c.latest = view{began: time.Now()}
+			c.latest.rows = c.list(ctx, j, conn)
 			return nil
 		}))
 	}
-	return b.latest
+	return c.latest
 }
 
 // list returns nil after an error.
-func (b *board) list(ctx context.Context, j *Job, conn *pgxpool.Conn) map[string]sight {
+func (c *rowCache) list(ctx context.Context, j *Job, conn *pgxpool.Conn) map[string]rowState {
 	attempts := noAttempts
-	if table := b.attempts.Load(); table != nil {
+	if table := c.attempts.Load(); table != nil {
 		attempts = *table
 	}
 	var name string
 	var now, due, commanded pgtype.Timestamptz
-	sights := map[string]sight{}
+	states := map[string]rowState{}
 	rows, _ := conn.Query(ctx, fmt.Sprintf(listSQL, j.table, attempts), termctx.From(ctx).Election)
 	if _, err := pgx.ForEachRow(rows, []any{&now, &name, &due, &commanded}, func() error {
-		sights[name] = sight{due.Time, commanded.Time, now.Time, time.Now()}
+		states[name] = rowState{due.Time, commanded.Time, now.Time, time.Now()}
 		return nil
 	}); err != nil {
 		if isUnusable(err) {
-			b.attempts.Store(nil)
+			c.attempts.Store(nil)
 		}
 		return nil
 	}
-	return sights
+	return states
 }
