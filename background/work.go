@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/loop"
 	"github.com/plexsphere/leader-exporter/schedule"
@@ -75,7 +75,7 @@ func (r *Runner) Cron(name, spec string, job func(ctx context.Context, due time.
 		if job == nil {
 			return schedule.New(cfg, nil)
 		}
-		return schedule.New(cfg, func(ctx context.Context, due time.Time) error { return job(room.ForWork(ctx), due) })
+		return schedule.New(cfg, func(ctx context.Context, due time.Time) error { return job(poolqueue.ForWork(ctx), due) })
 	})
 }
 
@@ -164,18 +164,18 @@ func (r *Runner) afterBoot(name string, ticker *loop.Ticker) function {
 			defer r.mu.Unlock()
 			r.booting--
 		})
-		return ticker.Run(room.ForWork(ctx))
+		return ticker.Run(poolqueue.ForWork(ctx))
 	}
 }
 
 // boot runs the boot pass when the pool has room for it. The wait is not part of its Timeout.
 func (r *Runner) boot(ctx context.Context, name string, ticker *loop.Ticker) error {
 	if r.config.Pool != nil {
-		place, err := room.Enter(termctx.WithWork(ctx, name, r.config.Logger), r.config.Pool, room.Boot)
+		slot, err := poolqueue.Enter(termctx.WithWork(ctx, name, r.config.Logger), r.config.Pool, poolqueue.Boot)
 		if err != nil {
 			return err
 		}
-		defer place.Leave()
+		defer slot.Leave()
 	}
 	return ticker.Boot(ctx)
 }
@@ -186,5 +186,5 @@ func leavingRoom(run function) function {
 	if run == nil {
 		return nil
 	}
-	return func(ctx context.Context) error { return run(room.ForWork(ctx)) }
+	return func(ctx context.Context) error { return run(poolqueue.ForWork(ctx)) }
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/guardtx"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
@@ -104,7 +104,7 @@ func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, table string
 
 // beginAttempt records an attempt in a transaction of its own, so that the record survives a crash. It returns when the
 // attempt began, or zero if there is no record. It returns errChanged if the job must not run after all.
-func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (began time.Time, err error) {
+func (j *Job) beginAttempt(term context.Context, slot *poolqueue.Slot, r row) (began time.Time, err error) {
 	a, t := r.attempt, termctx.From(term)
 	if a.table == "" {
 		return began, nil
@@ -115,8 +115,8 @@ func (j *Job) beginAttempt(term context.Context, place *room.Place, r row) (bega
 			"the job may crash its process, unless the replicas were killed or lost the lock",
 			a.interruptions, a.replica)))
 	}
-	err = j.retryOnTimeout(term, place, func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
-		place.Keep(conn) // for the job's transaction
+	err = j.retryOnTimeout(term, slot, func(ctx context.Context, conn *poolqueue.Conn, _ *time.Timer) error {
+		slot.Keep(conn) // for the job's transaction
 		return guardtx.RunOn(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
 			if err := tx.QueryRow(ctx, fmt.Sprintf(beginSQL, a.table), t.Election, j.config.Name, r.due,
 				jobtable.Shorten(t.Replica), t.Fence, a.failures, a.interruptions, failure, a.hasNoEnd).Scan(&began); err != nil {

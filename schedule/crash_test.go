@@ -39,7 +39,7 @@ func TestCrashWaitCountsFromTheStoredAttempt(t *testing.T) {
 	r.awaitThat(t, "the job runs", func() bool { return calls.Load() > 0 })
 }
 
-// S14: A clean stop is recorded while the jobs still clean up, even if their transactions have all places of the pool.
+// S14: A clean stop is recorded while the jobs still clean up, even if their transactions have all slots of the pool.
 func TestCleanStopIsRecordedBeforeTheJobReturns(t *testing.T) {
 	t.Parallel()
 	db := database(t)

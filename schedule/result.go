@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -40,19 +40,20 @@ const recordWithin = 5 * time.Second
 // the next leader does not wait for the job to return. A run that a lost term has cut short stays without an end.
 //
 // If a record is lost, the row of due times still shows a success, and the next attempt follows a failure.
-func (j *Job) watchAttempt(term context.Context, place *room.Place, table string, began time.Time) (end func(error)) {
+func (j *Job) watchAttempt(term context.Context, slot *poolqueue.Slot, table string, began time.Time,
+) (end func(error)) {
 	if began.IsZero() {
 		return func(error) {}
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(term))
-	record := func(place *room.Place, statement string, more ...any) error {
+	record := func(slot *poolqueue.Slot, statement string, more ...any) error {
 		values := append([]any{termctx.From(term).Election, j.config.Name, began}, more...)
-		return j.execute(ctx, place, fmt.Sprintf(statement, table), values)
+		return j.execute(ctx, slot, fmt.Sprintf(statement, table), values)
 	}
 	overSince := sync.OnceValue(time.Now) // called when the term has ended
 	resign := sync.OnceFunc(func() {
 		if overSince(); !isLost(term) {
-			_ = record(nil, resignSQL) // the job's transaction may still use its place
+			_ = record(nil, resignSQL) // the job's transaction may still use its slot
 		}
 	})
 	stopWatching := context.AfterFunc(term, resign)
@@ -68,9 +69,9 @@ func (j *Job) watchAttempt(term context.Context, place *room.Place, table string
 		}
 		switch {
 		case result == nil:
-			_ = record(place, succeedSQL)
+			_ = record(slot, succeedSQL)
 		case !isOver:
-			j.recordFailure(term, result, func(text string) error { return record(place, failSQL, jobtable.Shorten(text)) })
+			j.recordFailure(term, result, func(text string) error { return record(slot, failSQL, jobtable.Shorten(text)) })
 		case isLost(term):
 			return
 		}
@@ -103,11 +104,11 @@ func (j *Job) recordFailure(term context.Context, failure error, record func(tex
 
 // execute writes a record. It has no guard, because it may follow the end of the term, so the next leader cannot find
 // it. Instead the server ends it if the replica falls silent before the commit. Otherwise the row would stay locked.
-func (j *Job) execute(ctx context.Context, place *room.Place, statement string, values []any) error {
+func (j *Job) execute(ctx context.Context, slot *poolqueue.Slot, statement string, values []any) error {
 	const beginRecordSQL = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = %d`
 	silence := min(max(4*interval(ctx), time.Second), maxLimit)
 	options := pgx.TxOptions{BeginQuery: fmt.Sprintf(beginRecordSQL, silence.Milliseconds())}
-	return j.retryOnTimeout(ctx, place, unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
+	return j.retryOnTimeout(ctx, slot, unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
 		return pgx.BeginTxFunc(ctx, conn, options, func(tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, statement, values...)
 			return err

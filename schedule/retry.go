@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -18,27 +18,27 @@ import (
 const maxLimit = time.Minute
 
 // exchange sends statements on conn, and releases it. Its context ends when the timer fires.
-type exchange func(ctx context.Context, conn *room.Conn, limit *time.Timer) error
+type exchange func(ctx context.Context, conn *poolqueue.Conn, limit *time.Timer) error
 
 // retryOnTimeout repeats an exchange that gets no answer, each time with twice the limit. A lost connection looks like
 // a slow database. So a short limit gets rid of the first, and only the longest one is a failure.
-func (j *Job) retryOnTimeout(term context.Context, place *room.Place, send exchange) error {
+func (j *Job) retryOnTimeout(term context.Context, slot *poolqueue.Slot, send exchange) error {
 	for limit := j.firstLimit(term); limit < maxLimit; limit *= 2 {
-		if err := j.try(term, place, limit, send); !errors.Is(err, room.ErrNoAnswer) || term.Err() != nil {
+		if err := j.try(term, slot, limit, send); !errors.Is(err, poolqueue.ErrNoAnswer) || term.Err() != nil {
 			return err
 		}
 	}
-	return j.try(term, place, maxLimit, send)
+	return j.try(term, slot, maxLimit, send)
 }
 
-// try is the only way in which a job gets a connection. Without a place, the exchange is a record. The limit begins
+// try is the only way in which a job gets a connection. Without a slot, the exchange is a record. The limit begins
 // when the connection is there, because pgx closes one whose context ends during a statement.
-func (j *Job) try(term context.Context, place *room.Place, limit time.Duration, send exchange) (err error) {
-	var conn *room.Conn
-	if place == nil {
-		conn, err = room.AcquireForRecord(term, j.config.Pool, limit)
+func (j *Job) try(term context.Context, slot *poolqueue.Slot, limit time.Duration, send exchange) (err error) {
+	var conn *poolqueue.Conn
+	if slot == nil {
+		conn, err = poolqueue.AcquireForRecord(term, j.config.Pool, limit)
 	} else {
-		conn, err = place.AcquireWithin(term, limit)
+		conn, err = slot.AcquireWithin(term, limit)
 	}
 	if err != nil {
 		termctx.From(term).NoteFailure()
@@ -46,17 +46,17 @@ func (j *Job) try(term context.Context, place *room.Place, limit time.Duration, 
 	}
 	ctx, cancel := context.WithCancelCause(term)
 	defer cancel(nil)
-	timer := time.AfterFunc(limit, func() { cancel(room.ErrNoAnswer) })
+	timer := time.AfterFunc(limit, func() { cancel(poolqueue.ErrNoAnswer) })
 	defer timer.Stop()
-	if err = send(ctx, conn, timer); err != nil && errors.Is(context.Cause(ctx), room.ErrNoAnswer) {
-		return fmt.Errorf("%w: %w", err, room.ErrNoAnswer)
+	if err = send(ctx, conn, timer); err != nil && errors.Is(context.Cause(ctx), poolqueue.ErrNoAnswer) {
+		return fmt.Errorf("%w: %w", err, poolqueue.ErrNoAnswer)
 	}
 	return err
 }
 
 // unguarded returns an exchange whose statements need no guard.
 func unguarded(use func(context.Context, *pgxpool.Conn) error) exchange {
-	return func(ctx context.Context, conn *room.Conn, _ *time.Timer) error {
+	return func(ctx context.Context, conn *poolqueue.Conn, _ *time.Timer) error {
 		defer conn.Release(0)
 		return use(ctx, conn.Conn)
 	}

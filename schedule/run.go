@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 )
 
 // start runs a job that is due, unless something holds it back. It returns how long to wait, or false after a failure.
@@ -36,20 +36,20 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 		}
 		defer release()
 	}
-	var place *room.Place // of the job's transaction, and of the record that precedes it
+	var slot *poolqueue.Slot // of the job's transaction, and of the record that precedes it
 	if j.inside != nil {
 		var err error
-		if place, err = room.Enter(term, j.config.Pool, room.Work); err != nil {
+		if slot, err = poolqueue.Enter(term, j.config.Pool, poolqueue.Work); err != nil {
 			return 0, false
 		}
-		defer place.Leave()
+		defer slot.Leave()
 	}
 	_, _ = j.config.Leader.Do(term, func(term context.Context) error { // so that a drain waits for it
-		began, err := j.beginAttempt(term, place, r)
+		began, err := j.beginAttempt(term, slot, r)
 		switch {
 		case err == nil:
-			end := j.watchAttempt(term, place, r.attempt.table, began)
-			err = j.run(term, place, r, now.Add(time.Since(begin)))
+			end := j.watchAttempt(term, slot, r.attempt.table, began)
+			err = j.run(term, slot, r, now.Add(time.Since(begin)))
 			end(err)
 		case errors.Is(err, errChanged): // by a command or by the last leader, which the next reading shows
 			wait, err = j.backoff(0), nil
@@ -85,7 +85,7 @@ func (j *Job) holdBack(term context.Context, a attempt, now time.Time) (wait tim
 
 // run runs the job for the due time of the row. The run makes up for all later ones until now, unless an operator has
 // added it.
-func (j *Job) run(term context.Context, place *room.Place, r row, now time.Time) (err error) {
+func (j *Job) run(term context.Context, slot *poolqueue.Slot, r row, now time.Time) (err error) {
 	begin, due, panicked := time.Now(), r.due.In(j.config.Location), false
 	j.planned = time.Time{}
 	if due.Equal(j.done) { // only the record of the work is missing
@@ -101,7 +101,7 @@ func (j *Job) run(term context.Context, place *room.Place, r row, now time.Time)
 	next = j.plan(next, covered)
 	next.missed += j.calendarOf(r).Count(meant, covered)
 	if j.inside != nil {
-		err = j.write(term, place, r, next, func(tx pgx.Tx) (err error) {
+		err = j.write(term, slot, r, next, func(tx pgx.Tx) (err error) {
 			panicked, err = j.runner.Call(term, func(ctx context.Context) error { return j.runInside(ctx, tx, due) })
 			return err
 		})

@@ -16,7 +16,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/guardtx"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
@@ -152,9 +152,9 @@ func (j *Job) wantedTable() string {
 
 // write replaces the row, but only if it still has the due time that was read. Then it runs work, if there is any, in
 // the same guarded transaction. The row comes first, so that work which commits by itself is not repeated for ever.
-func (j *Job) write(term context.Context, place *room.Place, read, r row, work func(pgx.Tx) error) (result error) {
+func (j *Job) write(term context.Context, slot *poolqueue.Slot, read, r row, work func(pgx.Tx) error) (result error) {
 	var written time.Time // the due time that the row has if an earlier attempt has committed without an answer
-	err := j.retryOnTimeout(term, place, func(ctx context.Context, conn *room.Conn, limit *time.Timer) error {
+	err := j.retryOnTimeout(term, slot, func(ctx context.Context, conn *poolqueue.Conn, limit *time.Timer) error {
 		hasWorked := false
 		err := guardtx.RunOn(ctx, conn, pgx.TxOptions{IsoLevel: j.config.IsoLevel}, func(tx pgx.Tx) error {
 			switch tag, err := tx.Exec(ctx, fmt.Sprintf(writeSQL, j.table), termctx.From(term).Election, j.config.Name,
@@ -168,7 +168,7 @@ func (j *Job) write(term context.Context, place *room.Place, read, r row, work f
 				written = r.due
 				return nil
 			case !limit.Stop(): // the limit must neither end the work nor repeat it
-				return room.ErrNoAnswer
+				return poolqueue.ErrNoAnswer
 			}
 			hasWorked = true
 			defer limit.Reset(j.firstLimit(term)) // for the rollback

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/catch"
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
@@ -31,7 +31,7 @@ type transaction struct {
 	ctx  context.Context //nolint:containedctx // some methods of pgx.Tx get none
 	term *termctx.Term
 	db   Beginner
-	lent *room.Conn // if db is a pgxpool.Pool
+	lent *poolqueue.Conn // if db is a pgxpool.Pool
 
 	pid         uint32 // as the connection was told; a pooler invents it
 	identity    string // the answer of the mark
@@ -48,12 +48,12 @@ func Run(ctx context.Context, db Beginner, options pgx.TxOptions, fn func(pgx.Tx
 	case x.term == nil:
 		return termctx.ErrNoTerm
 	case isPool: // the connection is borrowed here, so that it is still ours after the commit or the rollback
-		place, leave, err := room.EnterIfWork(ctx, pool)
+		slot, leave, err := poolqueue.EnterIfWork(ctx, pool)
 		if err != nil {
 			return x.explain(err)
 		}
 		defer leave()
-		if x.lent, err = room.Acquire(ctx, pool, place); err != nil {
+		if x.lent, err = poolqueue.Acquire(ctx, pool, slot); err != nil {
 			x.term.NoteFailure()
 			return x.explain(err)
 		}
@@ -66,7 +66,7 @@ func Run(ctx context.Context, db Beginner, options pgx.TxOptions, fn func(pgx.Tx
 }
 
 // RunOn is [Run] on a connection that is already borrowed, which it releases. ctx must belong to a term.
-func RunOn(ctx context.Context, conn *room.Conn, options pgx.TxOptions, fn func(pgx.Tx) error) error {
+func RunOn(ctx context.Context, conn *poolqueue.Conn, options pgx.TxOptions, fn func(pgx.Tx) error) error {
 	x := &transaction{ctx: ctx, term: termctx.From(ctx), db: conn.Pool, lent: conn}
 	return x.explain(x.run(options, fn))
 }
@@ -106,7 +106,7 @@ func (x *transaction) begin(options pgx.TxOptions) error {
 	if x.lent != nil {
 		db = x.lent
 	} else if wrapped, ok := db.(Pool); ok {
-		defer room.WarnOfWait(x.ctx, wrapped)()
+		defer poolqueue.WarnOfWait(x.ctx, wrapped)()
 	}
 	tx, err := db.BeginTx(x.ctx, options)
 	if err != nil {

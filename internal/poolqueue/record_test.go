@@ -1,4 +1,4 @@
-package room_test
+package poolqueue_test
 
 import (
 	"sync"
@@ -6,14 +6,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 )
 
-// S9: A record passes work that has all places, and work that waits.
+// S9: A record passes work that has all slots, and work that waits.
 func TestRecordPassesWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 2)
-		r.enter(room.Work, "a", "b")
+		r.enter(poolqueue.Work, "a", "b")
 		r.want("a")
 		r.enter(record, "x")
 		r.want("x")
@@ -30,7 +30,7 @@ func TestRecordsWaitSideBySide(t *testing.T) {
 		var running sync.WaitGroup
 		for range records {
 			running.Go(func() {
-				conn, _ := room.AcquireForRecord(r.named("job"), r.pool, time.Minute)
+				conn, _ := poolqueue.AcquireForRecord(r.named("job"), r.pool, time.Minute)
 				time.Sleep(takes)
 				conn.Release(0)
 			})
@@ -53,7 +53,7 @@ func TestBlockedRecordsLeaveAConnectionFree(t *testing.T) {
 		r := newRig(t, 5)
 		r.hold()
 		release := r.hold()
-		r.enter(room.Work, "long")
+		r.enter(poolqueue.Work, "long")
 		r.enter(record, "a", "b", "c")
 		r.wantWithin(time.Minute+time.Second/2, "long", "a")
 		if lines := r.logs.With("waits for a connection"); len(lines) != 1 || r.request(0) > 0 {
@@ -77,7 +77,7 @@ func TestWorkLeavesTheConnectionThatRecordsHaveLeft(t *testing.T) {
 		r.hold()
 		r.enter(record, "a", "b")
 		r.want("a", "b")
-		r.enter(room.Work, "work")
+		r.enter(poolqueue.Work, "work")
 		if r.wantWithin(time.Minute); r.request(0) > time.Second {
 			t.Error("a request gets no connection")
 		}
@@ -96,7 +96,7 @@ func TestWorkSeesRecordsThatArriveDuringItsLogin(t *testing.T) {
 				r := newRig(t, size)
 				r.enter(record, records[:early]...)
 				r.client.Delay(200 * time.Millisecond)
-				r.enter(room.Work, "work")
+				r.enter(poolqueue.Work, "work")
 				r.client.Delay(0)
 				r.enter(record, records[early:]...)
 				r.wantWithin(0, records...)
@@ -120,7 +120,7 @@ func TestRecordsDoNotSpin(t *testing.T) {
 		var running sync.WaitGroup
 		for range records {
 			running.Go(func() {
-				conn, _ := room.AcquireForRecord(r.named("job"), r.pool, time.Minute)
+				conn, _ := poolqueue.AcquireForRecord(r.named("job"), r.pool, time.Minute)
 				time.Sleep(time.Millisecond)
 				conn.Release(0)
 			})

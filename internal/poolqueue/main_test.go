@@ -1,4 +1,4 @@
-package room_test
+package poolqueue_test
 
 import (
 	"testing"

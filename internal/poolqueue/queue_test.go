@@ -1,4 +1,4 @@
-package room_test
+package poolqueue_test
 
 import (
 	"context"
@@ -11,16 +11,16 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 )
 
 // S9: One connection stays free beside those of the service. Boot passes go first, and the others as they came.
-func TestPlacesLeaveAConnectionFree(t *testing.T) {
+func TestSlotsLeaveAConnectionFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 4)
 		release := r.hold()
-		r.enter(room.Work, "a", "b", "c", "gives up", "d")
-		r.enter(room.Boot, "boot")
+		r.enter(poolqueue.Work, "a", "b", "c", "gives up", "d")
+		r.enter(poolqueue.Boot, "boot")
 		r.want("a", "b")
 		release()
 		r.want("boot")
@@ -39,31 +39,31 @@ func TestOneMayAlwaysRun(t *testing.T) {
 		r := newRig(t, 3)
 		r.hold()
 		r.hold()
-		r.enter(room.Work, "a", "b")
+		r.enter(poolqueue.Work, "a", "b")
 		r.want("a")
 		r.leaves["a"]()
 		r.want("b")
 	})
 }
 
-// S9: Beside a long job, requests keep the pool full. However slow they are, other work gets its places.
+// S9: Beside a long job, requests keep the pool full. However slow they are, other work gets its slots.
 func TestRequestsThatKeepThePoolFullStarveNoWork(t *testing.T) {
 	for _, takes := range []time.Duration{2 * time.Millisecond, 200 * time.Millisecond, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t, 4)
 			r.hold()
-			r.enter(room.Work, "long")
+			r.enter(poolqueue.Work, "long")
 			r.want("long")
 			r.keepFull(5, takes)
 			const rounds = 100
 			ctx, cancel := context.WithTimeout(r.named("short"), rounds*10*takes)
 			defer cancel()
 			for i := range rounds {
-				place, err := room.Enter(ctx, r.pool, room.Work)
+				slot, err := poolqueue.Enter(ctx, r.pool, poolqueue.Work)
 				if err != nil {
-					t.Fatalf("requests of %v: only %d places", takes, i)
+					t.Fatalf("requests of %v: only %d slots", takes, i)
 				}
-				place.Leave()
+				slot.Leave()
 			}
 		})
 	}
@@ -74,7 +74,7 @@ func TestWaitingWorkGivesTheLastConnectionBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 3)
 		r.hold()
-		r.enter(room.Work, "long", "waits")
+		r.enter(poolqueue.Work, "long", "waits")
 		delayed := 0
 		for range 1000 {
 			time.Sleep(7 * time.Millisecond)
@@ -95,14 +95,14 @@ func TestPlaceKeepsItsConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 3)
 		r.hold()
-		place, _ := room.Enter(t.Context(), r.pool, room.Work)
-		r.enter(room.Work, "next")
+		slot, _ := poolqueue.Enter(t.Context(), r.pool, poolqueue.Work)
+		r.enter(poolqueue.Work, "next")
 		r.want()
-		conn, _ := place.AcquireWithin(t.Context(), time.Second)
-		place.Keep(conn)
+		conn, _ := slot.AcquireWithin(t.Context(), time.Second)
+		slot.Keep(conn)
 		conn.Release(0)
 		r.want()
-		place.Leave()
+		slot.Leave()
 		r.want("next")
 		if r.leaves["next"](); r.request(time.Second) > 0 || r.pool.Stat().AcquiredConns() != 1 {
 			t.Errorf("%d connections in use", r.pool.Stat().AcquiredConns())
@@ -114,13 +114,13 @@ func TestPlaceKeepsItsConnection(t *testing.T) {
 func TestPlaceKeepsNoUnusableConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 1)
-		place, _ := room.Enter(t.Context(), r.pool, room.Work)
-		defer place.Leave()
-		conn, _ := place.AcquireWithin(t.Context(), time.Second)
-		place.Keep(conn)
+		slot, _ := poolqueue.Enter(t.Context(), r.pool, poolqueue.Work)
+		defer slot.Leave()
+		conn, _ := slot.AcquireWithin(t.Context(), time.Second)
+		slot.Keep(conn)
 		_, err := conn.Begin(t.Context())
 		conn.Release(0)
-		conn, _ = place.AcquireWithin(t.Context(), time.Second)
+		conn, _ = slot.AcquireWithin(t.Context(), time.Second)
 		defer conn.Release(0)
 		if status := conn.Conn.Conn().PgConn().TxStatus(); err != nil || status != 'I' {
 			t.Errorf("status %c, error %v", status, err)
@@ -138,11 +138,11 @@ func TestTriesWasteNoConnection(t *testing.T) {
 			}
 			c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
 		})
-		r.enter(room.Work, "long")
+		r.enter(poolqueue.Work, "long")
 		r.want("long")
 		r.request(0) // one is idle now
 		r.client.Delay(200 * time.Millisecond)
-		r.enter(room.Work, "second")
+		r.enter(poolqueue.Work, "second")
 		if r.wantWithin(5*time.Second, "second"); r.logins.Load() != 2 {
 			t.Errorf("%d logins for two pieces of work", r.logins.Load())
 		}
@@ -150,14 +150,14 @@ func TestTriesWasteNoConnection(t *testing.T) {
 		for range 7 {
 			r.hold()
 		}
-		r.enter(room.Work, "in vain")
+		r.enter(poolqueue.Work, "in vain")
 		if r.wantWithin(time.Minute); r.logins.Load() != 10 {
 			t.Errorf("%d logins for a pool of 10", r.logins.Load())
 		}
 	})
 }
 
-// S9: If the pool lends nothing, work gets its place, so that it meets the fault and reports it.
+// S9: If the pool lends nothing, work gets its slot, so that it meets the fault and reports it.
 func TestWorkMeetsTheFaultsOfThePool(t *testing.T) {
 	for name, fault := range map[string]func(context.Context) error{
 		"error":     func(context.Context) error { return errors.New("refused") },
@@ -167,7 +167,7 @@ func TestWorkMeetsTheFaultsOfThePool(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(t, 8, func(c *pgxpool.Config) { c.ConnConfig.Tracer = faultyTracer(fault) })
-				r.enter(room.Boot, "a", "b", "c")
+				r.enter(poolqueue.Boot, "a", "b", "c")
 				r.wantWithin(11*time.Second, "a", "b", "c")
 			})
 		})
@@ -186,10 +186,10 @@ func TestSlowRefusalOfALoginStarvesNoWork(t *testing.T) {
 				return nil
 			}
 		})
-		r.enter(room.Work, "long")
+		r.enter(poolqueue.Work, "long")
 		r.want("long")
 		r.request(0)
-		r.enter(room.Work, "short")
+		r.enter(poolqueue.Work, "short")
 		if r.want("short"); r.logins.Load() != 2 {
 			t.Errorf("%d logins", r.logins.Load())
 		}
@@ -218,8 +218,8 @@ func TestBootPassesLeaveAConnectionFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 4)
 		r.hold()
-		r.enter(room.Boot, "a", "b", "c")
-		r.enter(room.Work, "work")
+		r.enter(poolqueue.Boot, "a", "b", "c")
+		r.enter(poolqueue.Work, "work")
 		r.want("a", "b")
 		r.leaves["a"]()
 		r.want("c")
@@ -233,7 +233,7 @@ func TestBootPassesOpenNoSpareConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 16)
 		for _, name := range strings.Split("abcdefg", "") {
-			r.enter(room.Boot, name)
+			r.enter(poolqueue.Boot, name)
 			r.want(name)
 			r.hold()
 		}

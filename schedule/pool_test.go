@@ -61,9 +61,9 @@ func TestJobsThatAreDueTogetherLeaveRoomInThePool(t *testing.T) {
 	}
 }
 
-// S9: While a job hangs in the only place, another one waits, says so, and shows as overdue and not as running. A job
+// S9: While a job hangs in the only slot, another one waits, says so, and shows as overdue and not as running. A job
 // of New goes on. A drain neither starts the waiting job nor waits for it.
-func TestJobWaitsForRoom(t *testing.T) {
+func TestJobWaitsForASlot(t *testing.T) {
 	t.Parallel()
 	db, spec := database(t), farDaily()
 	addDue(t, db, spec, "a", "b")

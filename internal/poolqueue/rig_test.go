@@ -1,4 +1,4 @@
-package room_test
+package poolqueue_test
 
 import (
 	"context"
@@ -13,16 +13,16 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
 // record is a third kind for [rig.enter].
-const record room.Kind = -1
+const record poolqueue.Kind = -1
 
-// rig has a pool on a scripted server, and work that keeps its place until it is told to leave.
+// rig has a pool on a scripted server, and work that keeps its slot until it is told to leave.
 type rig struct {
 	t      *testing.T
 	client *leadertest.Client
@@ -90,7 +90,7 @@ func (r *rig) named(name string) context.Context {
 	return termctx.WithWork(r.t.Context(), name, slog.New(&r.logs))
 }
 
-func (r *rig) enter(kind room.Kind, names ...string) {
+func (r *rig) enter(kind poolqueue.Kind, names ...string) {
 	for _, name := range names {
 		ctx, leave := context.WithCancel(r.named(name))
 		r.leaves[name] = leave
@@ -103,15 +103,15 @@ func (r *rig) enter(kind room.Kind, names ...string) {
 	}
 }
 
-func (r *rig) work(ctx context.Context, kind room.Kind, name string) {
-	place, err := room.Enter(ctx, r.pool, kind)
+func (r *rig) work(ctx context.Context, kind poolqueue.Kind, name string) {
+	slot, err := poolqueue.Enter(ctx, r.pool, kind)
 	if err != nil {
 		return
 	}
-	defer place.Leave()
+	defer slot.Leave()
 	r.given <- name
-	if kind == room.Work {
-		if conn, err := place.AcquireWithin(ctx, time.Second); err == nil {
+	if kind == poolqueue.Work {
+		if conn, err := slot.AcquireWithin(ctx, time.Second); err == nil {
 			defer conn.Release(0)
 		}
 	}
@@ -119,14 +119,14 @@ func (r *rig) work(ctx context.Context, kind room.Kind, name string) {
 }
 
 func (r *rig) record(ctx context.Context, name string) {
-	if conn, err := room.AcquireForRecord(ctx, r.pool, time.Minute); err == nil {
+	if conn, err := poolqueue.AcquireForRecord(ctx, r.pool, time.Minute); err == nil {
 		defer conn.Release(0)
 		r.given <- name
 		<-ctx.Done()
 	}
 }
 
-// want fails the test unless exactly these get a place within a second.
+// want fails the test unless exactly these get a slot within a second.
 func (r *rig) want(names ...string) {
 	r.t.Helper()
 	r.wantWithin(time.Second, names...)
@@ -140,6 +140,6 @@ func (r *rig) wantWithin(d time.Duration, names ...string) {
 		got = append(got, <-r.given)
 	}
 	if !slices.Equal(got, names) {
-		r.t.Errorf("places for %q, want %q", got, names)
+		r.t.Errorf("slots for %q, want %q", got, names)
 	}
 }

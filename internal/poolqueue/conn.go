@@ -1,4 +1,4 @@
-package room
+package poolqueue
 
 import (
 	"context"
@@ -16,8 +16,8 @@ var ErrNoAnswer = errors.New("no answer from the database")
 type Conn struct {
 	*pgxpool.Conn
 	Pool     *pgxpool.Pool
-	keptBy   *Place // see [Place.Keep]
-	recordIn *room  // nil unless the connection is that of a record
+	keptBy   *Slot  // see [Slot.Keep]
+	recordIn *queue // nil unless the connection is that of a record
 }
 
 // acquireWithin has a limit for the pool's login or ping, which may never be answered. While the pool is full, it goes
@@ -52,9 +52,9 @@ func acquire(ctx context.Context, pool *pgxpool.Pool) (*Conn, error) {
 // Release returns the connection to its pool. If pgx has given it up and the server does not answer, the pool would
 // count it for 15 seconds. So Release takes it out after grace.
 func (c *Conn) Release(grace time.Duration) {
-	if r := c.recordIn; r != nil {
-		r.runningRecords.Add(-1) // first, because the next record may get this connection
-		defer r.recordEnded.ring()
+	if q := c.recordIn; q != nil {
+		q.runningRecords.Add(-1) // first, because the next record may get this connection
+		defer q.recordEnded.notify()
 	}
 	conn := c.Conn.Conn()
 	if c.keptBy != nil && !conn.IsClosed() && !conn.PgConn().IsBusy() && conn.PgConn().TxStatus() == 'I' {

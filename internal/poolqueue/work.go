@@ -1,4 +1,4 @@
-package room
+package poolqueue
 
 import (
 	"context"
@@ -9,24 +9,24 @@ import (
 
 type openKey struct{}
 
-// ForWork returns a child of ctx whose guarded transactions need a place. Those of other contexts, such as a request's,
+// ForWork returns a child of ctx whose guarded transactions need a slot. Those of other contexts, such as a request's,
 // are the service's own.
 func ForWork(ctx context.Context) context.Context {
 	return context.WithValue(ctx, openKey{}, new(atomic.Int32))
 }
 
-// EnterIfWork waits for a place if ctx is of [ForWork], and else returns a nil place. A transaction that begins while
+// EnterIfWork waits for a slot if ctx is of [ForWork], and else returns a nil slot. A transaction that begins while
 // another one of this context is open gets none either, because that one may be waiting for it.
-func EnterIfWork(ctx context.Context, pool *pgxpool.Pool) (p *Place, leave func(), err error) {
+func EnterIfWork(ctx context.Context, pool *pgxpool.Pool) (s *Slot, leave func(), err error) {
 	open, _ := ctx.Value(openKey{}).(*atomic.Int32)
 	if open == nil {
 		return nil, func() {}, nil
 	}
 	if open.Add(1) == 1 {
-		if p, err = Enter(ctx, pool, Work); err != nil {
+		if s, err = Enter(ctx, pool, Work); err != nil {
 			open.Add(-1)
 			return nil, nil, err
 		}
 	}
-	return p, func() { p.Leave(); open.Add(-1) }, nil
+	return s, func() { s.Leave(); open.Add(-1) }, nil
 }

@@ -1,4 +1,4 @@
-package room
+package poolqueue
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// AcquireForRecord is [Place.AcquireWithin] for a record: short statements of the library that need no second
+// AcquireForRecord is [Slot.AcquireWithin] for a record: short statements of the library that need no second
 // connection.
 //
 // Records wait side by side, but only as many as the pool has connections. More would fill the pool's queue ahead of
@@ -17,22 +17,22 @@ import (
 // all up for hours, and the service needs a connection meanwhile.
 func AcquireForRecord(ctx context.Context, pool *pgxpool.Pool, limit time.Duration) (*Conn, error) {
 	defer WarnOfWait(ctx, pool)()
-	r := roomOf(pool)
-	if !r.waitingRecords.take(ctx) {
+	q := queueOf(pool)
+	if !q.waitingRecords.acquire(ctx) {
 		return nil, errEnded(ctx)
 	}
-	defer r.waitingRecords.leave()
+	defer q.waitingRecords.release()
 	for {
 		conn, err := acquireWithin(ctx, pool, limit)
 		if err != nil {
 			return nil, err
 		}
-		if r.runningRecords.Add(1) == 1 || !isFull(pool) {
-			conn.recordIn = r
+		if q.runningRecords.Add(1) == 1 || !isFull(pool) {
+			conn.recordIn = q
 			return conn, nil
 		}
-		r.runningRecords.Add(-1)
+		q.runningRecords.Add(-1)
 		conn.Release(0)
-		r.recordEnded.await(ctx, time.Second)
+		q.recordEnded.await(ctx, time.Second)
 	}
 }

@@ -1,4 +1,4 @@
-package room
+package poolqueue
 
 import (
 	"cmp"
@@ -22,13 +22,13 @@ func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) (stop
 	t := cmp.Or(termctx.From(ctx), &termctx.Term{}) // a boot pass or a standby has no term
 	patience, begin := cmp.Or(t.Interval, 5*time.Second), time.Now()
 	var isOver atomic.Bool
-	var look func()
-	look = func() {
+	var warnIfWaiting func()
+	warnIfWaiting = func() {
 		pool, _ := db.(*pgxpool.Pool)
 		switch pool = cmp.Or(pool, t.Pool); {
-		case isOver.Load(), pool != nil && roomOf(pool).hasWarnedSince(begin):
-		case pool != nil && !roomOf(pool).mayWarn():
-			time.AfterFunc(patience, look)
+		case isOver.Load(), pool != nil && queueOf(pool).hasWarnedSince(begin):
+		case pool != nil && !queueOf(pool).mayWarn():
+			time.AfterFunc(patience, warnIfWaiting)
 		default:
 			stat := db.Stat()
 			t.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection",
@@ -36,22 +36,22 @@ func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) (stop
 				slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
 		}
 	}
-	timer := time.AfterFunc(patience, look)
+	timer := time.AfterFunc(patience, warnIfWaiting)
 	return func() { isOver.Store(true); timer.Stop() }
 }
 
-func (r *room) hasWarnedSince(t time.Time) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.warned.After(t)
+func (q *queue) hasWarnedSince(t time.Time) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.warned.After(t)
 }
 
-func (r *room) mayWarn() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if time.Since(r.warned) < warnEvery {
+func (q *queue) mayWarn() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if time.Since(q.warned) < warnEvery {
 		return false
 	}
-	r.warned = time.Now()
+	q.warned = time.Now()
 	return true
 }

@@ -1,11 +1,11 @@
-package room_test
+package poolqueue_test
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/room"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 )
 
 // S9: A full pool is no failure, however long it lasts, and logs one line for all that wait.
@@ -30,7 +30,7 @@ func TestLaterWaitGetsTheNextLine(t *testing.T) {
 		r.hold()
 		r.enter(record, "early")
 		time.Sleep(time.Minute)
-		r.enter(room.Work, "late", "later")
+		r.enter(poolqueue.Work, "late", "later")
 		time.Sleep(time.Hour)
 		if lines := r.logs.With(""); len(lines) != 2 {
 			t.Errorf("log: %q", lines)
