@@ -24,7 +24,7 @@ type release int
 const (
 	current   release = iota
 	withTerms         // 5bc919b
-	gaugeOnly         // older ones, and programs that only follow the specification
+	gaugeOnly         // older ones, and programs that export only the gauge
 	unscraped
 )
 

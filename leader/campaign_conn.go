@@ -85,7 +85,7 @@ func (r *runner) endCampaign(ctx context.Context, tried tries) error {
 		r.closeSpare()
 	case tried.spareErr == nil && tried.poolErr != nil:
 		message := fmt.Sprintf("leader: acquire lock connection: %v, so the elector uses its own", tried.poolErr)
-		r.logger.WarnContext(ctx, message) //nolint:sloglint // the spec asks for this very text as the message
+		r.logger.WarnContext(ctx, message) //nolint:sloglint // the runbooks expect the cause in the message
 	}
 
 	if tried.lastErr == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
 )
 
-// incidents are faults that people on call had to solve. The commands and tables of the runbooks lead to the repair.
+// incidents are faults that need a manual repair. The commands and tables of the runbooks lead to it.
 // Other scenarios contain more of these incidents: "stolen", "elsewhere", "failing" and "hanging".
 func incidents() []scenario {
 	return []scenario{rotatedPassword(), pooledReplicas(), sharedLock(), refusedExporter(), frozenLeader()}
@@ -164,8 +164,8 @@ func refusedExporter() scenario {
 // watcher is the exporter's role in scenarios that change its rights.
 func (d *testDeployment) watcher() string { return "watcher_of_" + d.Name }
 
-// The leader's process stops for a while. Another replica takes over in time, so nothing pages. The person on
-// call then tries every command of every runbook.
+// The leader's process stops for a while. Another replica takes over in time, so nothing pages. The test then
+// tries every command of every runbook.
 func frozenLeader() scenario {
 	return scenario{
 		name: "frozen",

@@ -20,7 +20,7 @@ import (
 
 const runbookFolder = "../../../docs/runbooks"
 
-// operator is the database role of the person on call. It has the rights that the runbooks ask for, and no more.
+// operator is the database role that follows the runbooks. It has the rights that they ask for, and no more.
 const operator = "operator"
 
 // consult runs the command of the runbook that contains the text. It fails the test unless the answer contains want.
