@@ -4,10 +4,12 @@ package compat_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,11 +17,26 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// exampleSet has the source of each package of examples that has been checked.
-type exampleSet map[string]bool
+// dropRecordedExamples deletes each package in the folder that a release has, and the folder if no package is left.
+func dropRecordedExamples(t *testing.T, examples string) {
+	t.Helper()
+	packages := examplePackages(t, examples)
+	for _, recorded := range glob(t, "testdata/releases/*/examples") {
+		for source := range examplePackages(t, recorded) {
+			for _, file := range packages[source] {
+				must(t, os.Remove(file))
+			}
+			delete(packages, source)
+		}
+	}
 
-// keepNew deletes each package in the folder that is in the set, and adds the others. It returns their source.
-func (set exampleSet) keepNew(t *testing.T, examples string) (kept string) {
+	if len(packages) == 0 {
+		must(t, os.RemoveAll(examples))
+	}
+}
+
+// examplePackages returns the files of each package in the folder, by the package's source.
+func examplePackages(t *testing.T, examples string) map[string][]string {
 	t.Helper()
 	packages := map[string][]string{}
 	must(t, filepath.WalkDir(examples, func(path string, _ os.DirEntry, err error) error {
@@ -29,6 +46,7 @@ func (set exampleSet) keepNew(t *testing.T, examples string) (kept string) {
 		return err
 	}))
 
+	bySource := map[string][]string{}
 	for _, files := range packages {
 		var source string
 		for _, file := range files {
@@ -37,33 +55,21 @@ func (set exampleSet) keepNew(t *testing.T, examples string) (kept string) {
 				source += read(t, examples, "schema.sql")
 			}
 		}
-
-		if set[source] {
-			for _, file := range files {
-				must(t, os.Remove(file))
-			}
-			continue
-		}
-		set[source] = true
-		kept += source
+		bySource[source] = append(bySource[source], files...)
 	}
-	return kept
+	return bySource
 }
 
-// checkExamples runs the Go examples that are not yet in the set. Each example program must lead, and end without an
-// error.
-func checkExamples(t *testing.T, release string, checked exampleSet) {
+// checkExamples runs the Go examples of a release. Each example program must lead, and end without an error.
+func checkExamples(t *testing.T, release string) {
 	if _, err := os.Stat(release + "/examples"); os.IsNotExist(err) {
 		return // earlier records have them all
 	}
 	user := userModule(t, release+"/examples")
-	kept := checked.keepNew(t, user)
-	if kept == "" {
-		return
-	}
 
 	out := run(t, user, "go", "test", "-vet=off", "-v", "./...")
-	if strings.Contains(kept, "// Output:") && !strings.Contains(out, "PASS: Ex") {
+	sources := slices.Collect(maps.Keys(examplePackages(t, user)))
+	if strings.Contains(strings.Join(sources, ""), "// Output:") && !strings.Contains(out, "PASS: Ex") {
 		t.Errorf("no example has passed:\n%s", out)
 	}
 

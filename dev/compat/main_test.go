@@ -30,7 +30,6 @@ func TestMain(m *testing.M) { pgtest.Main(m) }
 func TestCompatWithEachRelease(t *testing.T) {
 	d := deploy(t)
 	today := record(t, d)
-	recorded := exampleSet{}
 	for _, release := range glob(t, "testdata/releases/*") {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			t.Run("api", func(t *testing.T) { checkAPI(t, release, today) })
@@ -41,7 +40,7 @@ func TestCompatWithEachRelease(t *testing.T) {
 			t.Run("schedule", func(t *testing.T) { checkSchedule(t, release) })
 			t.Run("jobs", func(t *testing.T) { checkJobs(t, release) })
 			t.Run("locks", func(t *testing.T) { checkLocks(t, release) })
-			t.Run("examples", func(t *testing.T) { checkExamples(t, release, recorded) })
+			t.Run("examples", func(t *testing.T) { checkExamples(t, release) })
 		})
 	}
 	t.Run("next", func(t *testing.T) {
@@ -50,13 +49,11 @@ func TestCompatWithEachRelease(t *testing.T) {
 		d.checkNothingIsUnlisted(t)
 		checkHistory(t, today)
 		if *add != "" { // otherwise the tests of the main module have run them
-			checkExamples(t, today, exampleSet{})
+			checkExamples(t, today)
 		}
 	})
 	if *add != "" && !t.Failed() {
-		if recorded.keepNew(t, today+"/examples") == "" {
-			must(t, os.RemoveAll(today+"/examples"))
-		}
+		dropRecordedExamples(t, today+"/examples")
 		folder := "testdata/releases/" + *add
 		must(t, os.Mkdir(folder, 0o755)) // fails if the release exists
 		must(t, os.CopyFS(folder, os.DirFS(today)))
