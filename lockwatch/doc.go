@@ -12,6 +12,33 @@
 //
 // [LockState.Verdict] says whether the holder leads, and [Leadership] measures the gaps in which nobody does.
 //
+// # Who counts as a replica
+//
+// A replica that uses package leader takes a second advisory lock for its term, which every role can see. For a holder
+// without that lock, the key decides. On a key that does not begin with 1886156915/, it counts as a replica. On the key
+// of a named election, it does not. In the default election, it counts except in three cases:
+//
+//   - The lock has ExpectedApplicationNames, and its name matches none of them.
+//   - The lock has none, and it has the default name of psql, pgcli, pgAdmin, DBeaver or DataGrip.
+//   - Its last statement looks like an application's work, such as an INSERT or a SELECT with FROM. It is then probably
+//     a connection that went back to a pool with the lock.
+//
+// # When a holder is silent
+//
+// The first rule that matches says how long a holder may send no statement:
+//
+//   - If [Lock.CheckInterval] is set, it has two such intervals, or no limit with [NoHeartbeat].
+//   - If it uses package leader, it has twice [Config.CheckInterval] or twice its measured interval, whichever is
+//     longer.
+//   - If the key begins with 1886156915/, it has twice Config.CheckInterval.
+//   - Any other holder has five times Config.CheckInterval.
+//
+// Measuring the interval takes about two checks. Until then, the Watcher allows five minutes. It cannot measure if it
+// polls too rarely to see each check, or if the real interval is less than half the configured one. That rarely
+// matters, because PostgreSQL ends the session of such a holder after four silent intervals.
+//
+// If the Watcher cannot see a holder's statements, it cannot detect that the holder is silent or waiting.
+//
 // # The next poll
 //
 // One function, plan, decides what a poll does. The budget keeps the readings of pg_locks within MaxDutyCycle:
@@ -25,6 +52,14 @@
 //	is the last reading 15 seconds old? ── yes ──> READ if the budget allows two readings, else ASK
 //	  │ no
 //	ASK, and decide again with the answers
+//
+// With the default budget, a reading of 100 ms is followed by a pause of 5 seconds. One reading stays in reserve, so
+// that the Watcher can usually look for a successor as soon as a leader is gone. If it knows of no leader and must wait
+// for the budget, the leader is unknown. If a reading exceeds PollTimeout, the target is down, and the Watcher waits up
+// to 30 seconds between attempts. If one of several hosts hangs, the same poll tries the next.
+//
+// On a direct connection, the query is a prepared statement, which the server logs as "EXECUTE read_pg_locks_…". Behind
+// a pooler, every poll reads pg_locks, and the server plans the query each time.
 //
 // # Invariants
 //
@@ -58,4 +93,10 @@
 // A Watcher sees only the locks that exist at the moment of a poll. It misses a term that starts and ends between two
 // polls. It notices up to one interval late that a holder is gone. That includes an unlock on a session that lives on,
 // if the role can see its statements and the budget allows a reading. Other changes show when it next reads pg_locks.
+// So an unlock usually shows within two polls, but can take 15 seconds if the holder is unverified. The first leader of
+// a database under [AllDatabases] can take as long.
+//
+// A gap is measured from the first to the last poll that sees no leader, so the real gap can be two poll intervals
+// longer. The gap of a silent holder begins only with that verdict. If unknown time splits a gap, only its longest part
+// is reported.
 package lockwatch

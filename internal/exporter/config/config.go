@@ -1,4 +1,3 @@
-// Package config reads the exporter's configuration from a file or from the environment.
 package config
 
 import (

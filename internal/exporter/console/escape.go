@@ -1,5 +1,20 @@
 // Package console prints locks and terms, as text for people or as JSON for programs. An attacker can choose names in a
 // database. The package escapes them, so that they cannot control the terminal or fake a line.
+//
+// # The list of advisory locks
+//
+// WATCHED says whether the configuration has this key in this database. Settings follow for up to ten exclusive,
+// unwatched keys of the kind "other". They include the databases in which the key is already watched, or name only the
+// database to add. A database name with special characters appears there as YOUR-DATABASE.
+//
+// # The table of terms
+//
+// With gaps, the table also has a term outside the period if one of its gaps falls within it, and the limit still
+// counts terms. It omits gaps that have zero length or fall outside the period. A lock without a term has no row.
+//
+// A gap that has not ended is "ongoing". If the last record of a lock is more than two minutes old, the time since then
+// is "unknown". So an exporter that has just lost its server still shows the last term as ongoing. A file can lack the
+// last minute, and the end of its current term is "unknown".
 package console
 
 import (

@@ -1,15 +1,3 @@
-// Package history stores who held which lock, and when nobody led. It keeps these terms in memory and, if you set a
-// path, in a file.
-//
-// Each line of the file is a JSON object with the state of one term at one moment. The last line of a term is the valid
-// one. A term is appended at once when it starts or ends, and when a gap in it does. A term that has only grown is
-// appended every minute, and by Close. To remove outdated lines, the exporter replaces the file when it starts, once a
-// day, and when most lines are outdated.
-//
-// Only one exporter at a time can write to a file. It locks another file next to it, whose name ends in .lock. You can
-// read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
-//
-// The file can also be a bbolt database of the first release. The exporter keeps a copy before it replaces that.
 package history
 
 import (

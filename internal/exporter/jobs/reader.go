@@ -1,6 +1,10 @@
 // Package jobs provides the scheduled jobs of a target to the metrics, the status page and the API.
 //
 // It reads them on a connection that lasts for one reading, so no poll and no scrape waits for a table (ADR 45).
+// That connection is named leader-exporter-jobs.
+//
+// It reads once a minute, and up to every 10 seconds while somebody uses the status page or the API. If it finds no
+// table, it looks again after 15 minutes, or a minute after the leader has changed.
 package jobs
 
 import (

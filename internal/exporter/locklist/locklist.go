@@ -1,4 +1,10 @@
 // Package locklist lists the advisory locks of the configured servers, so that an operator can find a key.
+//
+// Any role can see the locks of all databases. A list has at most 1,000 lines. It begins with the watched keys, the
+// library's elections and the locks with waiters. The sessions with the fewest locks come next.
+//
+// At most four targets with the same address connect at a time. One that has waited for the poll timeout connects
+// anyway. Reading pg_locks may take a minute, unless a poll timeout is set.
 package locklist
 
 import (

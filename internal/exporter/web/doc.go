@@ -11,6 +11,14 @@
 //	POST /-/reload            reloads the configuration, if the exporter allows it
 //	GET /debug/pprof/         profiles of this process, if the exporter serves them
 //
+// # The status page
+//
+// Locks without a leader come first. The timeline draws the time of an unverified holder as unknown. It draws a short
+// gap wider than it was, so a list below it has the five newest gaps with their real length.
+//
+// A failing, interrupted or overdue job is red, and so is the section of its lock. A paused job is amber, and so is one
+// that is still running 15 minutes after it was due.
+//
 // # Invariants
 //
 //   - I1: No request waits for a database, except briefly for the jobs. It then holds up no other request.
