@@ -20,27 +20,29 @@ theme:
 
 markdown_extensions: [tables, fenced_code, toc, pymdownx.highlight, pymdownx.superfences]
 
+# The alerts link to the runbooks, and CONTRIBUTING.md to the decisions and the maintainers' guides.
 nav:
   - Overview: README.md
   - Start:
       - getting-started.md
-      - comparison.md
       - leader.md
-  - Operate:
+      - comparison.md
+      - glossary.md
+  - Install:
       - install.md
-      - gauge.md
       - kubernetes.md
+      - gauge.md
+      - doctor.md
+      - support.md
+      - upgrade.md
+  - Operate:
       - exporter.md
       - alerts.md
-      - alert-limits.md
-      - alert-reference.md
       - dashboards.md
       - jobs.md
       - maintenance.md
       - high-availability.md
       - troubleshooting.md
-      - upgrade.md
-      - support.md
   - Write jobs:
       - background.md
       - schedule.md
@@ -51,12 +53,8 @@ nav:
   - Reference:
       - configuration.md
       - command-line.md
-      - http-api.md
       - metrics.md
+      - http-api.md
       - history-file.md
-      - performance.md
-      - glossary.md
-  - Maintain:
-      - maintainers/README.md
-      - maintainers/rules.md
-      - Decisions: adr/README.md
+      - alert-reference.md
+      - alert-limits.md

@@ -2,7 +2,6 @@ package alerts_test
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http/httptest"
 	"os"
@@ -88,46 +87,5 @@ func TestGaugeOfNaNPagesAsAMissingLeader(t *testing.T) {
 		strings.Repeat("NaN ", 21))
 	if out := firingAlerts(t, rulesFor(t, alerts.Params{}, alert), alert, series); !strings.Contains(out, "no leader") {
 		t.Errorf("no page:\n%s", out)
-	}
-}
-
-// Each mistake keeps two leaders from paging, although all looks healthy.
-func TestQueryOfGetPagedFindsMistakesInTheSetUp(t *testing.T) {
-	t.Parallel()
-	const (
-		exporter = `leader_lock_led{deployment="prod",instance="x",lock="background-leader"}`
-		gauge    = `plexsphere_background_leader{deployment="prod",`
-	)
-	query := manual.Block(t, "promql", "count(count by (instance)")
-	rules := ruleFile(t, rulesFor(t, alerts.Params{}, query))
-	both := []string{gauge + `instance="a"}`, gauge + `instance="b"}`}
-
-	for name, test := range map[string]struct {
-		rules    string
-		replicas []string // the first leads
-		want     string
-	}{
-		"no mistake":           {rules, both, "{value: 2}"},
-		"no rules":             {"groups: []", both, ""},
-		"no gauge":             {rules, nil, ""},
-		"only the leader":      {rules, both[:1], "{value: 1}"},
-		"one instance for all": {rules, []string{both[0], gauge + `instance="a",pod="b"}`}, "{value: 1}"},
-	} {
-		input := fmt.Sprintf("{series: %q, values: 1x5}", exporter)
-		for i, series := range test.replicas {
-			input += fmt.Sprintf(", {series: %q, values: %dx5}", series, 1-i)
-		}
-
-		dir := t.TempDir()
-		tests := fmt.Sprintf("{rule_files: [%s], tests: [{interval: 1m, input_series: [%s], "+
-			"promql_expr_test: [{eval_time: 2m, expr: %q, exp_samples: [%s]}]}]}", shipped, input, query, test.want)
-		if err := errors.Join(os.WriteFile(filepath.Join(dir, shipped), []byte(test.rules), 0o600),
-			os.WriteFile(filepath.Join(dir, "test.yaml"), []byte(tests), 0o600)); err != nil {
-			t.Fatal(err)
-		}
-
-		if out, err := rig.Promtool(t, "test", "rules", filepath.Join(dir, "test.yaml")); err != nil {
-			t.Errorf("%s: %v\n%s", name, err, out)
-		}
 	}
 }

@@ -17,7 +17,7 @@ type member struct {
 
 func asGauge(is bool) string { return map[bool]string{false: "0", true: "1"}[is] }
 
-// These are the rows of "Does it keep the contract?" in docs/gauge.md. Each gauge goes through the same events.
+// These are the cases of "Does it keep the contract?" in docs/gauge.md. Each gauge goes through the same events.
 func TestGaugesThatOnlyLookLikeOurs(t *testing.T) {
 	t.Parallel()
 	// Who works in each minute. The last one named holds the lock.

@@ -222,7 +222,7 @@ test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
 		dev/tools/timed.sh "$@ on $$major: the guard" $(GO) -C dev $(LONG) -run '^$(MATRIX_GUARD)' ./proof; \
 	done
 
-# The oldest versions with which a service can use the libraries, through replace. docs/install.md names them.
+# The oldest versions with which a service can use the libraries, through replace. docs/support.md names them.
 OLDEST = github.com/jackc/pgx/v5@v5.12.0 github.com/prometheus/client_golang@v1.23.2
 
 test-oldest: ## Test the libraries with the oldest pgx and client_golang that they support

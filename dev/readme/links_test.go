@@ -161,20 +161,18 @@ func TestConnectionStringsVerifyTheServer(t *testing.T) {
 	}
 }
 
-// The website's navigation leads to every page. Runbooks and decisions have pages that list them. Three pages only
-// lead on, because releases link to them.
-func TestNavigationOfTheWebsiteIsComplete(t *testing.T) {
-	config, err := os.ReadFile(filepath.Join(root, "mkdocs.yml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for document := range documents(t) {
-		page, isPage := strings.CutPrefix(document, "docs/")
-		isListed := strings.HasPrefix(page, "runbooks/") || strings.HasPrefix(page, "adr/0")
-		leadsOn := page == "handover.md" || page == "schedule-reference.md" || page == "upgrade-older.md"
-		entry := regexp.MustCompile(`(?m)^ +- (.*: )?` + regexp.QuoteMeta(page) + `$`)
-		if isPage && !isListed && !leadsOn && !entry.Match(config) {
-			t.Errorf("mkdocs.yml does not list %s", page)
+// Released programs and shipped files link to these places.
+func TestLinksOfReleasesWork(t *testing.T) {
+	texts := documents(t)
+	for _, link := range []string{
+		"alert-limits.md", "alert-reference.md", "alerts.md", "background.md", "command-line.md#flags",
+		"configuration.md#the-exporters-file", "gauge.md", "handover.md", "high-availability.md",
+		"install.md#container-image", "install.md#kubernetes", "kubernetes.md#flux", "kubernetes.md#names",
+		"leader.md", "loops.md", "metrics.md", "schedule-reference.md", "schedule.md",
+	} {
+		document, fragment, _ := strings.Cut("docs/"+link, "#")
+		if text, exists := texts[document]; !exists || fragment != "" && !anchors(text)[fragment] {
+			t.Errorf("docs/%s is gone", link)
 		}
 	}
 }

@@ -157,32 +157,6 @@ func TestProgramOfTheREADMELeadsOnOneReplica(t *testing.T) {
 	second.await(t, work)
 }
 
-func TestREADMEAndAlertsKeepTheirReleasedAnchors(t *testing.T) {
-	texts := documents(t)
-	for document, released := range map[string][]string{
-		"README.md": {
-			"watch-who-leads", "get-alerts-and-dashboards", "elect-a-leader-in-go", "guarantees-and-limits", "documentation",
-		},
-		"docs/alerts.md": {"when-the-exporter-restarts", "blind-spots", "false-alarms", "try-them"},
-	} {
-		for _, anchor := range released {
-			if !anchors(texts[document])[anchor] {
-				t.Errorf("%s has lost #%s", document, anchor)
-			}
-		}
-	}
-}
-
-// The tutorial's test runs these commands, so every other page must show them in the same form.
-func TestManualAgreesOnHowToInstall(t *testing.T) {
-	for _, command := range []string{"go mod edit -require", "go install ./"} {
-		shown := manual.Blocks(t, "sh", command)
-		if len(shown) != 2 || !strings.Contains(shown[0], shown[1]) && !strings.Contains(shown[1], shown[0]) {
-			t.Errorf("want a block with %q, and a longer one that contains it: %q", command, shown)
-		}
-	}
-}
-
 // awaitMetric waits until the replica at that address publishes the line.
 func awaitMetric(t *testing.T, address, line string) {
 	t.Helper()

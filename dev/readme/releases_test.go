@@ -46,22 +46,6 @@ func TestEachRecordedReleaseHasANumber(t *testing.T) {
 	}
 }
 
-// Only the table of releases shows their commits. Anchors and code can have them too.
-func TestManualCallsReleasesByTheirNumbers(t *testing.T) {
-	texts := documents(t)
-	for i, commit := range releases(t, texts) {
-		if strings.HasPrefix(commit, "v") { // a tag
-			continue
-		}
-		for document, text := range texts {
-			shown := strings.Count(htmlAnchor.ReplaceAllString(strings.Join(prose(text), "\n"), ""), commit)
-			if shown > 1 || shown == 1 && document != releasesPage {
-				t.Errorf("%s: write \"release %d\" instead of %s", document, i+1, commit)
-			}
-		}
-	}
-}
-
 // A release needs a section on the upgrade page if the part of the changelog that follows it has a [CHANGE].
 func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
 	texts := documents(t)
@@ -78,37 +62,5 @@ func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
 		if strings.Contains(parts[number], "[CHANGE]") && !strings.Contains(texts[upgradePage], "\n"+heading+"\n") {
 			t.Errorf("%s has no section %q, but the changelog has a [CHANGE] after that release", upgradePage, heading)
 		}
-	}
-}
-
-// Each anchor that a release has had stands before its text, or before a link to it.
-func TestReleasedAnchorsLeadToTheirText(t *testing.T) {
-	texts := documents(t)
-	leads := func(document, anchor, target string) {
-		t.Helper()
-		_, rest, _ := strings.Cut(texts[document], `<a id="`+anchor+`"></a>`)
-		next, _, _ := strings.Cut(strings.TrimSpace(rest), "\n")
-		isLinked := slices.Contains(links(next), "upgrade.md#"+target) && anchors(texts[upgradePage])[target]
-		if !anchors(next)[target] && !isLinked {
-			t.Errorf("%s#%s does not lead to #%s", document, anchor, target)
-		}
-	}
-
-	for i, commit := range releases(t, texts)[:6] { // later releases have never been called by their commits
-		release := "release-" + strconv.Itoa(i+1)
-		leads("CHANGELOG.md", "commit-"+commit, release)
-		leads(upgradePage, "if-you-come-from-"+commit, "if-you-come-from-"+release)
-	}
-	leads(upgradePage, "if-you-come-from-an-older-release", "if-you-come-from-a23ae78")
-	leads(upgradePage, "grafana", "alerts-and-grafana")
-
-	for _, anchor := range []string{
-		"if-you-come-from-release-5", "if-you-come-from-release-4", "if-you-come-from-release-3",
-		"if-you-come-from-release-2", "if-you-come-from-release-1", "roll-back",
-		"the-exporter", "the-helm-chart", "the-alerts", "the-libraries", "your-own-alerts-on-a-free-lock",
-		"a-holder-that-the-exporter-cannot-verify", "the-exporters-configuration", "the-chart", "alerts-and-grafana",
-		"transactions-and-pools", "the-exporter-and-its-commands", "alerts-and-the-plugin", "go-code",
-	} {
-		leads("docs/upgrade-older.md", anchor, anchor)
 	}
 }

@@ -113,7 +113,7 @@ type watchedService struct {
 	pages      *syncbuf.Buffer
 }
 
-// start returns once the query of "Get paged" finds both replicas.
+// start returns once Prometheus has scraped both replicas and evaluated the rules.
 func (r recipe) start(tb testing.TB) *watchedService {
 	tb.Helper()
 	s := &watchedService{recipe: r}
@@ -130,8 +130,7 @@ func (r recipe) start(tb testing.TB) *watchedService {
 	s.replicas[1] = rig.Serve(tb, s.command(1, db))
 
 	s.pages, s.prometheus = r.startMonitoring(tb, folder, watcher.Address, s.replicas[0].Address, s.replicas[1].Address)
-	query := strings.ReplaceAll(manual.Block(tb, "promql", "count(count by (instance)"), `"prod"`, `"reports"`)
-	s.await(tb, "("+query+") == 2")
+	s.await(tb, "count(plexsphere_background_leader) == 2 and on () background_leader:exactly_one:bool")
 	return s
 }
 
