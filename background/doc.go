@@ -21,4 +21,70 @@
 // Metrics go to the default registry of Prometheus. Serve /metrics yourself, so that the alerts can see the work.
 //
 // The package connects the packages leader, loop, schedule and worker. docs/background.md is its guide.
+//
+// # Defining work
+//
+// Each piece of work has its own goroutine. If one step must follow another, put both in one function. Work that you
+// define after [Runner.Run] has started never runs, and makes the replica unready.
+//
+// For a one-time task, such as a backfill, use [Runner.WhileLeader] and return nil when it is done. Each new leader
+// calls the function again, so record the progress in the same transaction as the changes. Run schema migrations before
+// you start the replicas, because readiness does not wait for WhileLeader.
+//
+// If you replace the Runner on a reload, give it a new registry and serve that one. The old registry reports removed
+// work as overdue.
+//
+// # Failures
+//
+// A replica never runs two iterations of [Runner.Every] at once. If one takes longer than the period, one more follows
+// immediately. An iteration that the end of the term cancels has not failed. [Timeout] cannot stop a function that
+// ignores its context.
+//
+// A function of WhileLeader or [Runner.Everywhere] that fails is restarted after one second. The backoff doubles, up to
+// a minute. If the function fails again after 10 restarts within 10 minutes, it is exhausted, and
+// BackgroundWorkerExhausted fires. It is still restarted once a minute, and has recovered when it has run for a minute.
+// [Config.Workers] changes these numbers.
+//
+// BackgroundLoopStalled reports a WhileLeader function that outlasts its term, or that hangs in [Runner.Do]. It does
+// not see a call of [leader.Elector.Do].
+//
+// # Readiness
+//
+// A replica is ready while Run is active, except in these cases:
+//
+//   - With [Boot], it is unready until all startup calls have returned. If one that also has [Probe] fails, the replica
+//     stays unready until the next regular call is due.
+//   - After a failed call with Probe, it is unready until a call succeeds or the term ends. A call that hangs fails
+//     only at its Timeout.
+//   - It is unready while a function without [StayReady] is exhausted.
+//
+// # The pool
+//
+// CronTx jobs, calls with Boot, and leader.BeginFunc in background work queue for connections. Each starts when two
+// connections are available, and leaves one of them for your requests. If no other work runs, one is enough. A long
+// wait is logged. Only a wait inside your function counts toward its Timeout.
+//
+// If requests keep the pool full, jobs start one at a time, and frequent ones can miss due times. If requests have only
+// one connection left, waiting work slows them down by about a tenth. While somebody locks the table
+// plexsphere_schedule, CronTx jobs can exhaust a small pool. A separate pool for the work keeps it and the requests
+// apart.
+//
+// To avoid a deadlock:
+//
+//   - Read all rows of a query before you begin a transaction.
+//   - Pass leader.BeginFunc the *pgxpool.Pool itself, not a wrapper. Other transactions bypass the queue.
+//   - If you keep a connection, as for LISTEN, acquire it before you call Run, or take it out of the pool with Hijack.
+//   - While a transaction is open, use at most one other connection.
+//   - If one call runs transactions in parallel, enlarge the pool by one connection for each, because they can take the
+//     last free one.
+//
+// # Shutdown
+//
+// [Config.Drain] does not wait for WhileLeader and Everywhere functions, except for their calls of Runner.Do. Keep it
+// shorter than your platform's limit, or the process exits before it has cancelled its statements. After the drain, Run
+// waits for StopTimeout of Config.Workers, 10 seconds by default. If the pool is full or the database does not respond,
+// a scheduled job uses up to five of them to record the stop.
+//
+// To hand over without a shutdown, call [leader.Elector.StepDown] on [Runner.Elector]. It cancels running work at once,
+// so pass it context.WithoutCancel(ctx) if you call it from that work.
 package background

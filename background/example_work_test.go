@@ -69,7 +69,7 @@ func ExampleRunner_WhileLeader() {
 	// <nil>
 }
 
-// docs/testing.md shows the next test.
+// docs/testing.md links to the next test.
 
 func TestOldInvitationsExpire(t *testing.T) {
 	pool := poolWithOldInvitation(t) // your own helper, for a test database

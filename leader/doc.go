@@ -45,4 +45,45 @@
 // A connection pooler in transaction mode cannot carry a session lock. Behind one, no replica leads.
 //
 // docs/leader.md has all guarantees and the times of a takeover. To read the source, start at election.go.
+//
+// # Guarded transactions
+//
+// [BeginFunc] costs two more round trips than a plain transaction. A new leader ends the old leader's transactions of
+// BeginFunc that have not reached the guard. It waits up to four CheckIntervals for one that has passed [Guard], and
+// then ends its session. Replicas that still run a version of your service without the guard are not covered.
+//
+// Test for these errors with errors.Is where you call BeginFunc, because Do drops your error when the term has ended:
+//
+//   - [ErrLeadershipLost]: the transaction was rolled back. Return the error.
+//   - [ErrCommitUnknown]: it may have committed. Return the error, and have the next run look up what remains to do.
+//   - [ErrNoTerm]: your function was not called. Pass the context of a term.
+//   - [ErrOtherDatabase]: use the database of the lock, or protect the write with the fence.
+//
+// To set the isolation level, use [BeginTxFunc]. At repeatable read, run any LOCK before your first query, savepoint or
+// call of tx.Conn. Each of them takes the snapshot, which would miss what others commit while you wait for the table.
+//
+// # The fence
+//
+// Rarely, a store rejects the current leader's fence. In a switchover, another replica can get the lock on the old
+// primary, and store a higher one. Call [Elector.StepDown], so that the next leader gets the current time as its fence.
+// If the server's clock is behind the stored fence, first correct it or wait.
+//
+// # Yielding
+//
+// A leader yields if one of these faults has lasted for six checks:
+//
+//   - Its pool has not provided a connection since the term began.
+//   - All connections of its pool are closed, and new logins fail.
+//   - The service has closed the pool, and work has failed.
+//
+// It releases the lock, and does not ask for it for two CheckIntervals. If nobody takes over, it leads again, and waits
+// before it yields again. That wait doubles each time, up to an hour.
+//
+// It does not yield in these cases:
+//
+//   - The pool has worked in this term, and is now full. A leak looks the same as a burst of requests.
+//   - The pool has worked in this term, and one of its hooks now rejects connections.
+//   - Logins fail, but the service still holds a connection of the pool, as for LISTEN.
+//   - The jobs use another pool than the election, and only that one fails.
+//   - Its role was dropped or has lost its privileges, but the pool's connections have not reached MaxConnLifetime.
 package leader

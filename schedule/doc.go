@@ -13,4 +13,78 @@
 // A second table has the last attempt of each job. [RunNow], [Pause], [Resume], [Skip] and [Remove] change a job.
 //
 // docs/schedule.md explains the usual cases, and docs/maintainers/rules.md the rare ones.
+//
+// # Specs
+//
+// Sunday is 0 or 7, and a range can wrap around, as in 22-2. L, W and # are not supported. For the second Friday of a
+// month, run the job every Friday, and return early unless the day is between 8 and 14.
+//
+// Two forms are easy to misread, and log a warning:
+//
+//   - The weekday 1/2 does not include Sunday. Write 1,3,5, or 0,1,3,5 with Sunday.
+//   - "0 0 1-7 * */7" runs on days 1 to 7 and on every Sunday, whereas a crontab runs it only on the first Sunday.
+//     Write 0 for */7 to keep the schedule without the warning.
+//
+// If the clocks skip a daily job's time, it runs at the moment of the change. If they repeat an hour, it runs at the
+// first occurrence, whereas an hourly job runs at both. If new time zone files change a zone's rules, the next run
+// still follows the old rules, and counts for that day.
+//
+// # Failures and crashes
+//
+// A job that fails is retried without a limit. The backoff starts at one second and doubles, up to a minute or the
+// job's period if that is shorter. A replica never runs one job twice at once.
+//
+// To give up on a run, return nil. After a failed statement, however, the transaction of NewTx cannot commit, so the
+// job runs again. To undo your writes and still give up, do the work in a savepoint, with pgx.BeginFunc(ctx, tx, …).
+//
+// A crash interrupts all running jobs. The next leader starts them one at a time, so that the one that crashes does not
+// keep interrupting the others. After two interruptions in a row, a job waits before its next attempt. That wait starts
+// at one second and grows fourfold, up to an hour. A graceful shutdown is no interruption: the next leader repeats the
+// run with the same due time.
+//
+// # Changing a job
+//
+// When a spec or a time zone changes, a run that was already due still happens. A daily, weekly or monthly job that
+// moves to another time runs only once in the current day, week or month. If it has not run yet and its new time has
+// passed, it runs at once.
+//
+// Jobs are stored by election and name. If a due time passes during the rollout of a new name, or before its rollback,
+// the job can commit under both names. The new name does not catch up on a run that is overdue or failing under the old
+// one.
+//
+// # Operating jobs
+//
+// An UPDATE that sets next_due to now() runs a job, and blocks while a job of NewTx is running. If a regular due time
+// passes before the extra run ends, that run covers it too. Do not round the time: outside UTC, one without fractional
+// seconds can replace a regular run that is due within three hours.
+//
+// If you remove a job that the leader still defines, it comes back without its pause and its last error, and runs at
+// once if it is due.
+//
+// A job that cannot use the first table fails, sometimes before it is due. Without the second table, jobs run, but
+// RunNow does not shorten the wait for a retry, and no operation can tell that a job of New is running.
+//
+// # Recipes
+//
+// Package background takes no new jobs while it runs. Keep schedules that your users create in your own table. Have one
+// loop handle the rows that are due, in a transaction of leader.BeginFunc:
+//
+//	UPDATE schedules SET next_run = now() + period WHERE next_run <= now() RETURNING id;
+//
+// To run a job whenever a replica becomes the leader, also call its function from a WhileLeader with another name, and
+// return its error. That call can coincide with a scheduled run.
+//
+// # Limits
+//
+//   - Set the pool's PingTimeout, or each dead connection in it can delay a job by up to a minute.
+//   - At repeatable read, the transaction of NewTx takes its snapshot before your function starts, which is too early
+//     for a LOCK. Use New with leader.BeginTxFunc for such a job.
+//   - A COMMIT in a job's SQL bypasses the guard. See [NewTx].
+//   - With asynchronous replication, a failover can lose a job's commit. The job then runs again.
+//   - If the database's clock was ahead, a stored due time can be too far in the future. The job counts as overdue
+//     until you call RunNow.
+//   - A new job misses a due time that passed before its first leader was started. Deleting a job's row can, rarely,
+//     repeat a run.
+//   - [Config.Schema] does not separate elections. If each tenant has its own schema and Runner, give each its own
+//     election too.
 package schedule
