@@ -38,8 +38,9 @@ func TestChangesRepeatTheHolderAfterAnOutage(t *testing.T) {
 	term := &lockwatch.Term{Holder: lockwatch.Holder{PID: 7, Visible: true}}
 	held := lockwatch.LockState{
 		Lock: "leader", Datname: "a", Known: true, Holders: 1, Term: term, Activity: lockwatch.Activity{HasTerm: true},
+		Verdict: lockwatch.VerdictLeads,
 	}
-	free := lockwatch.LockState{Lock: "leader", Datname: "b", Known: true}
+	free := lockwatch.LockState{Lock: "leader", Datname: "b", Known: true, Verdict: lockwatch.VerdictFree}
 	dropped := lockwatch.LockState{Lock: "leader", Datname: "b"}
 	refused := errors.New("refused")
 	show := printed(t)

@@ -37,7 +37,7 @@ func printLock(table io.Writer, lock status.Lock) {
 	if lock.Holder != nil {
 		holder = *lock.Holder
 	}
-	Printf(table, "%s\t%s\t%s\t%s\t%s\t", lock.Target, cmp.Or(lock.Datname, "-"), lock.Lock, lock.Key, lock.Verdict())
+	Printf(table, "%s\t%s\t%s\t%s\t%s\t", lock.Target, cmp.Or(lock.Datname, "-"), lock.Lock, lock.Key, lock.Word())
 	printHolder(table, holder, lock.Waiters)
 }
 

@@ -15,9 +15,13 @@ import (
 // With databases: ["*"], the exporter also sees databases that no replica uses. They must not look like an outage.
 func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 	state := func(datname string, terms uint64) lockwatch.LockState {
-		return lockwatch.LockState{Datname: datname, Lock: "leader", Known: true, Terms: terms}
+		return lockwatch.LockState{
+			Datname: datname, Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree, Terms: terms,
+		}
 	}
-	shared := lockwatch.LockState{Datname: "shared", Lock: "leader", Known: true, Holders: 2}
+	shared := lockwatch.LockState{
+		Datname: "shared", Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree, Holders: 2,
+	}
 	unknown := lockwatch.LockState{Datname: "dropped", Lock: "leader", Terms: 1}
 	for name, tc := range map[string]struct {
 		databases []string

@@ -31,12 +31,12 @@ func (t tone) String() string { return [...]string{"bad", "unsure", "good"}[t] }
 func newAnswer(lock status.Lock, s lockwatch.Snapshot, terms []Term, past status.Timeline, now time.Time) answer {
 	var a answer
 	switch {
-	case lock.State == status.Unknown:
+	case !lock.IsKnown():
 		a = answer{Tone: toneUnsure, Who: "Unknown who leads"}
 		if s.Err != nil && !s.LastSuccess.IsZero() {
 			a.When = ", for " + age(now, s.LastSuccess)
 		}
-	case lock.State == status.Held && (lock.Doubt == "" || lock.Doubt == status.Unexpected):
+	case lock.HasLeader():
 		return leaderAnswer(lock, terms, past)
 	default:
 		length, isExact := past.Leaderless()
@@ -51,7 +51,7 @@ func newAnswer(lock status.Lock, s lockwatch.Snapshot, terms []Term, past status
 // leaderAnswer returns the answer for a lock whose holder leads.
 func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline) answer {
 	a := answer{Tone: toneGood, Who: lock.Holder.Name() + " leads"}
-	if lock.Doubt == status.Unexpected {
+	if lock.HasUnexpectedLeader() {
 		a.Tone = toneUnsure
 	}
 	if lock.Unverified != "" {
