@@ -29,11 +29,12 @@ type question struct {
 	wasActive bool // see [observation]
 	isBusy    bool // the answer would most likely lead to a reading, so a poll that can read need not ask
 
-	answer answer
+	status holderStatus
 }
 
-// answer is what the server has said about a holder since the last reading. Its times come from the server's clock.
-type answer struct {
+// holderStatus is what the server has said about a holder since the last reading. Its times come from the server's
+// clock.
+type holderStatus struct {
 	isGone        bool // once true, it stays, because only pg_locks shows who is next
 	hasChanged    bool // the role has begun or ceased to see the holder's statements, and only a reading shows why
 	mayBeUnlocked bool // the holder has run a statement that can have released the lock; once true, it stays
@@ -60,7 +61,7 @@ func (t *lockTracker) questions() (questions []question) {
 		case !lock.needsReading():
 			questions = append(questions, question{
 				id: id, sql: holderSQL(lock), isNew: lock.isNew(), isExact: o.canAsk, wasActive: o.wasActive,
-				isBusy: lock.busyPolls >= busyAfter, answer: answer{lastStatement: o.lastStatement},
+				isBusy: lock.busyPolls >= busyAfter, status: holderStatus{lastStatement: o.lastStatement},
 			})
 		}
 	}
@@ -78,7 +79,7 @@ func (l *trackedLock) needsReading() bool {
 // isSearching reports whether the questions leave open who leads one of the locks.
 func (t *lockTracker) isSearching(questions []question) bool {
 	return len(questions) != len(t.locks) || len(t.missing) > 0 || slices.ContainsFunc(questions, func(q question) bool {
-		return q.isNew || q.answer.isGone || q.answer.hasChanged || q.sql != "" && t.locks[q.id].needsReading()
+		return q.isNew || q.status.isGone || q.status.hasChanged || q.sql != "" && t.locks[q.id].needsReading()
 	})
 }
 
@@ -168,7 +169,7 @@ func (c *connection) ask(ctx context.Context) error {
 	}
 
 	for i, q := range c.questions {
-		c.questions[i].answer = q.answerAfter(replies[i], fromEpoch(serverNow))
+		c.questions[i].status = q.statusAfter(replies[i], fromEpoch(serverNow))
 	}
 
 	return nil
@@ -180,9 +181,9 @@ type reply struct {
 	isCheck       bool
 }
 
-// answerAfter returns the answer so far, updated with one more reply.
-func (q question) answerAfter(r reply, serverNow time.Time) answer {
-	before := q.answer
+// statusAfter returns the holder's status so far, updated with one more reply.
+func (q question) statusAfter(r reply, serverNow time.Time) holderStatus {
+	before := q.status
 	lastStatement := fromEpoch(r.lastStatement)
 
 	isGone := q.sql != "" && r.lastStatement == nil
@@ -190,7 +191,7 @@ func (q question) answerAfter(r reply, serverNow time.Time) answer {
 	hasRunStatement := q.wasActive || !lastStatement.Equal(before.lastStatement)
 	mayBeUnlocked := hasRunStatement && !q.isExact && !r.isCheck
 
-	return answer{
+	return holderStatus{
 		isGone:        before.isGone || isGone,
 		hasChanged:    before.hasChanged || hasChanged,
 		mayBeUnlocked: before.mayBeUnlocked || mayBeUnlocked,
@@ -212,26 +213,26 @@ func (t *lockTracker) confirm(answered []question, timing pollTiming) {
 	for _, q := range answered {
 		lock := t.locks[q.id]
 		o := lock.previous
-		a := q.answer
+		s := q.status
 
 		switch {
-		case a.isGone:
+		case s.isGone:
 			lock.state.setUnknown()
 			lock.state.HolderGone = true // until pg_locks can be read again
 			continue
-		case q.sql == "" && a.serverNow.Sub(o.serverNow) > rereadAfter, q.sql != "" && lock.needsReading():
+		case q.sql == "" && s.serverNow.Sub(o.serverNow) > rereadAfter, q.sql != "" && lock.needsReading():
 			continue // the last reading expires
-		case o.activity.HasTerm, !a.lastStatement.IsZero() && !a.mayBeUnlocked: // any other may have given up the lock
-			o.queriedAt = a.serverNow
-			o.serverNow = a.serverNow
+		case o.activity.HasTerm, !s.lastStatement.IsZero() && !s.mayBeUnlocked: // any other may have given up the lock
+			o.queriedAt = s.serverNow
+			o.serverNow = s.serverNow
 		}
 
 		o.pollTiming = timing
-		o.askedAt = a.serverNow
-		o.lastStatement = a.lastStatement
+		o.askedAt = s.serverNow
+		o.lastStatement = s.lastStatement
 		o.activity.HeartbeatAge = nil
-		if !a.lastStatement.IsZero() {
-			o.activity.HeartbeatAge = new(max(0, a.serverNow.Sub(a.lastStatement)))
+		if !s.lastStatement.IsZero() {
+			o.activity.HeartbeatAge = new(max(0, s.serverNow.Sub(s.lastStatement)))
 		}
 
 		lock.observe(o)

@@ -46,8 +46,8 @@ func (s *Snapshot) fillUp() { s.Up = s.Err == nil }
 func (s *Snapshot) fillServerTime(now time.Time) { s.ServerTime = now }
 
 func (s *Snapshot) fillServerTimeOf(answered []question) {
-	if len(answered) > 0 && !answered[0].answer.serverNow.IsZero() {
-		s.ServerTime = answered[0].answer.serverNow
+	if len(answered) > 0 && !answered[0].status.serverNow.IsZero() {
+		s.ServerTime = answered[0].status.serverNow
 	}
 }
 

@@ -74,7 +74,7 @@ func (w *Watcher) plan(hasRead bool) step {
 		questions := w.conn.questions
 		s.canAsk = len(questions) > 0
 		s.isSearching = w.locks.isSearching(questions)
-		s.isInDoubt = slices.ContainsFunc(questions, func(q question) bool { return q.answer.mayBeUnlocked || q.isBusy })
+		s.isInDoubt = slices.ContainsFunc(questions, func(q question) bool { return q.status.mayBeUnlocked || q.isBusy })
 	}
 
 	return plan(s, time.Now())

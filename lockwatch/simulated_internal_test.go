@@ -36,7 +36,7 @@ func (s *Simulated) Poll(scene *Scene) Snapshot {
 		s.locks.update(pollResult{}, false, pollAt(now))
 	case !s.locks.isSearching(questions) && now.Sub(s.readAt) < rereadAfter &&
 		scene.Holder == s.last.Holder && scene.Term == s.last.Term:
-		questions[0].answer = answer{serverNow: now, lastStatement: scene.LastStatement}
+		questions[0].status = holderStatus{serverNow: now, lastStatement: scene.LastStatement}
 		s.locks.confirm(questions, pollAt(now))
 	default:
 		snapshot.Changes = s.locks.update(scene.read(now), true, pollAt(now))

@@ -222,7 +222,7 @@ func TestChecksOfALeaderCauseNoReadings(t *testing.T) {
 					w.refill()
 					w.budget.readAt = time.Now() // no regular reading, however slow this machine is
 					w.wantPoll(where, true, false)
-					seen[w.conn.questions[0].answer.lastStatement] = true
+					seen[w.conn.questions[0].status.lastStatement] = true
 					return len(seen) > 2, fmt.Sprint(seen)
 				})
 			}

@@ -8,14 +8,14 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// answer says who leads. It is the largest text on the page.
-type answer struct {
+// headline says who leads. It is the largest text on the page.
+type headline struct {
 	Tone tone
-	Who  string // the answer in short, such as "api-7d9f leads"
+	Who  string // such as "api-7d9f leads"
 	When string // for how long, and who led before
 }
 
-// tone decides the colour of an answer. The most urgent one comes first.
+// tone decides the colour of a headline. The most urgent one comes first.
 type tone int
 
 const (
@@ -27,38 +27,39 @@ const (
 // String returns the class in the stylesheet.
 func (t tone) String() string { return [...]string{"bad", "unsure", "good"}[t] }
 
-// newAnswer returns the answer for a lock. terms are its newest terms, newest first.
-func newAnswer(lock status.Lock, s lockwatch.Snapshot, terms []Term, past status.Timeline, now time.Time) answer {
-	var a answer
+// newHeadline returns the headline for a lock. terms are its newest terms, newest first.
+func newHeadline(lock status.Lock, s lockwatch.Snapshot, terms []Term, past status.Timeline, now time.Time) headline {
+	var h headline
 	switch {
 	case !lock.IsKnown():
-		a = answer{Tone: toneUnsure, Who: "Unknown who leads"}
+		h = headline{Tone: toneUnsure, Who: "Unknown who leads"}
 		if s.Err != nil && !s.LastSuccess.IsZero() {
-			a.When = ", for " + age(now, s.LastSuccess)
+			h.When = ", for " + age(now, s.LastSuccess)
 		}
 	case lock.HasLeader():
-		return leaderAnswer(lock, terms, past)
+		return leaderHeadline(lock, terms, past)
 	default:
 		length, isExact := past.Leaderless()
-		a = answer{Tone: toneBad, Who: "Nobody leads", When: ", for " + atLeast(isExact) + status.Duration(length.Seconds())}
+		h = headline{Tone: toneBad, Who: "Nobody leads"}
+		h.When = ", for " + atLeast(isExact) + status.Duration(length.Seconds())
 	}
 	if past.LastLeader != "" {
-		a.When += "; last: " + past.LastLeader
+		h.When += "; last: " + past.LastLeader
 	}
-	return a
+	return h
 }
 
-// leaderAnswer returns the answer for a lock whose holder leads.
-func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline) answer {
-	a := answer{Tone: toneGood, Who: lock.Holder.Name() + " leads"}
+// leaderHeadline returns the headline for a lock whose holder leads.
+func leaderHeadline(lock status.Lock, terms []Term, past status.Timeline) headline {
+	h := headline{Tone: toneGood, Who: lock.Holder.Name() + " leads"}
 	if lock.HasUnexpectedLeader() {
-		a.Tone = toneUnsure
+		h.Tone = toneUnsure
 	}
 	if lock.Unverified != "" {
-		a = answer{Tone: toneUnsure, Who: "Unverified: " + lock.Holder.Name() + " holds the lock"}
+		h = headline{Tone: toneUnsure, Who: "Unverified: " + lock.Holder.Name() + " holds the lock"}
 	}
 	if lock.Holder.TermStart == nil {
-		return a
+		return h
 	}
 	start := *lock.Holder.TermStart
 	isExact := false
@@ -71,8 +72,8 @@ func leaderAnswer(lock status.Lock, terms []Term, past status.Timeline) answer {
 			start, isExact = p.To, true
 		}
 	}
-	a.When = ", for " + atLeast(isExact) + age(past.Now, start)
-	return a
+	h.When = ", for " + atLeast(isExact) + age(past.Now, start)
+	return h
 }
 
 func atLeast(isExact bool) string {
@@ -85,14 +86,14 @@ func atLeast(isExact bool) string {
 // age formats the time since then.
 func age(now, then time.Time) string { return status.Duration(now.Sub(then).Seconds()) }
 
-// summary returns the title of the page: the answer if there is only one, otherwise how many locks have a leader.
+// summary returns the title of the page: the headline if there is only one, otherwise how many locks have a leader.
 func summary(rows []lockRow) string {
 	if len(rows) == 1 {
-		return rows[0].Answer.Who
+		return rows[0].Headline.Who
 	}
 	led, unverified := 0, 0
 	for _, row := range rows {
-		if row.Answer.Tone == toneGood {
+		if row.Headline.Tone == toneGood {
 			led++
 		}
 		if row.Unverified != "" {
