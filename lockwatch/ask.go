@@ -94,7 +94,8 @@ const (
 // holderSQL returns an expression for [safesql.Prepared]. It is NULL if the holder is gone. Otherwise it is the time of
 // the holder's last statement in seconds since 1970, or 0 if the role cannot see that. checkMark can follow.
 func holderSQL(lock *trackedLock) string {
-	o, where := lock.previous, "true"
+	o := lock.previous
+	where := "true"
 	if o.canAsk {
 		where = fmt.Sprintf("NOT pg_catalog.pg_try_advisory_xact_lock_shared('%v')", lock.key.Term(uint64(o.term)))
 	}
@@ -113,7 +114,8 @@ func holderSQL(lock *trackedLock) string {
 
 // setQuestions sets the questions after a reading, which the backend with this process id has answered.
 func (c *connection) setQuestions(questions []question, backendPID uint32) {
-	if c.questions = questions; c.cannotAsk || backendPID != c.PID() { // a pooler could ask another server
+	c.questions = questions
+	if c.cannotAsk || backendPID != c.PID() { // a pooler could ask another server
 		c.questions = nil
 	}
 }

@@ -37,7 +37,8 @@ func (b *budget) until(tokens int, now time.Time) time.Duration {
 // spend pays for a reading.
 func (b *budget) spend(start time.Time, cost time.Duration) {
 	saved := min(maxSaved, float64(start.Sub(b.paidAt))/float64(b.interval()))
-	b.readAt, b.cost = start, cost
+	b.readAt = start
+	b.cost = cost
 	b.paidAt = start.Add(time.Duration((1 - saved) * float64(b.interval())))
 }
 

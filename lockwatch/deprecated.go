@@ -52,7 +52,9 @@ func (s *Snapshot) fillServerTimeOf(answered []question) {
 }
 
 func (t *Term) fillDeprecated(activity Activity) {
-	t.After, t.Holder.TermStart, t.Holder.HeartbeatAge = t.StartedAfter, t.Start, -1
+	t.After = t.StartedAfter
+	t.Holder.TermStart = t.Start
+	t.Holder.HeartbeatAge = -1
 	if activity.HeartbeatAge != nil {
 		t.Holder.HeartbeatAge = *activity.HeartbeatAge
 	}
@@ -61,13 +63,15 @@ func (t *Term) fillDeprecated(activity Activity) {
 // fromDeprecated completes a term of Config.Resume that has its start only in the deprecated fields.
 func (t Term) fromDeprecated() Term {
 	if t.Start.IsZero() {
-		t.StartedAfter, t.Start = t.After, t.Holder.TermStart
+		t.StartedAfter = t.After
+		t.Start = t.Holder.TermStart
 	}
 	return t
 }
 
 // withoutDeprecated returns a holder that stays equal from poll to poll. Programs compare holders with ==.
 func (h Holder) withoutDeprecated() *Holder {
-	h.TermStart, h.HeartbeatAge = time.Time{}, 0
+	h.TermStart = time.Time{}
+	h.HeartbeatAge = 0
 	return &h
 }

@@ -27,7 +27,8 @@ func matches(text, pattern string) bool {
 	parts := strings.Split(rest, "*")
 	last := len(parts) - 1
 	for _, part := range parts[:last] {
-		if _, text, found = strings.Cut(text, part); !found {
+		_, text, found = strings.Cut(text, part)
+		if !found {
 			return false
 		}
 	}

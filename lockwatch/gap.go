@@ -82,10 +82,13 @@ func (m *gapMeter) finish(now time.Time, checkInterval time.Duration) {
 	const kept, closeIntervals, longestScrape = 100, 6, 5 * time.Minute
 	gap := m.longest
 	m.MaxHandover = checkInterval + checkInterval/10
-	if m.OpenGap, m.longest = (Gap{}), (Gap{}); gap.Length == 0 {
+	m.OpenGap = Gap{}
+	m.longest = Gap{}
+	if gap.Length == 0 {
 		return
 	}
-	handover, keepLonger := m.MaxHandover, closeIntervals*checkInterval
+	handover := m.MaxHandover
+	keepLonger := closeIntervals * checkInterval
 	if gap.Length > handover {
 		m.Gaps++
 		m.RecentGaps = slices.Concat(m.RecentGaps[max(0, len(m.RecentGaps)-kept+1):], []Gap{gap}) // snapshots share it
@@ -93,6 +96,7 @@ func (m *gapMeter) finish(now time.Time, checkInterval time.Duration) {
 		keepLonger = longestScrape
 	}
 	if gap.Length >= m.LastGap.Length || now.Sub(m.LastGapEnd) > keepLonger {
-		m.LastGap, m.LastGapEnd = gap, now
+		m.LastGap = gap
+		m.LastGapEnd = now
 	}
 }

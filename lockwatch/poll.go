@@ -93,7 +93,8 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 		err = w.locks.checkDatabases()
 	}
 	before := w.backoff
-	if w.backoff = before.after(err, w.cfg.PollInterval); w.backoff.delay == maxDelay && before.delay < maxDelay {
+	w.backoff = before.after(err, w.cfg.PollInterval)
+	if w.backoff.delay == maxDelay && before.delay < maxDelay {
 		w.transitions.logRefusal(maxDelay)
 	}
 	if w.conn != nil {
@@ -104,7 +105,9 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 		next.Failures[reasonOf(err)]++
 		return err
 	}
-	next.InRecovery, next.ServerLocks, next.ReadAt = result.inRecovery, result.locks, next.At
+	next.InRecovery = result.inRecovery
+	next.ServerLocks = result.locks
+	next.ReadAt = next.At
 	next.fillServerTime(result.serverNow)
 	return nil
 }
@@ -112,7 +115,8 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 // publish completes the snapshot of a poll and hands it to the readers.
 func (w *Watcher) publish(next Snapshot, took time.Duration) {
 	next.PollDuration = next.PollDuration.with(took)
-	next.lastPollTime, next.followTime = max(took, w.budget.cost), 0 // the next poll may read pg_locks
+	next.lastPollTime = max(took, w.budget.cost) // the next poll may read pg_locks
+	next.followTime = 0
 	if next.Err == nil {
 		next.LastSuccess = next.At
 	}

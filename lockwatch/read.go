@@ -34,7 +34,8 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 		}
 	}()
 	if w.conn == nil {
-		if w.conn, err = w.connect(ctx); err != nil {
+		w.conn, err = w.connect(ctx)
+		if err != nil {
 			return pollResult{}, err
 		}
 		w.transitions.logWorkingConnection()
@@ -70,7 +71,8 @@ const (
 func reasonOf(err error) string {
 	var pgErr *pgconn.PgError
 	var connecting *connectError
-	isServer, isConnecting := errors.As(err, &pgErr), errors.As(err, &connecting)
+	isServer := errors.As(err, &pgErr)
+	isConnecting := errors.As(err, &connecting)
 	switch {
 	case errors.Is(err, errInvalidResponse):
 		return reasonQuery

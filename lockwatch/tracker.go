@@ -57,7 +57,8 @@ func (t *lockTracker) resume(id lockID, server Server) (resumed []Term) {
 			resumed = append(resumed, term)
 		}
 	}
-	if t.suspended[id] = unrelated; unrelated == nil {
+	t.suspended[id] = unrelated
+	if unrelated == nil {
 		delete(t.suspended, id)
 	}
 	return resumed
@@ -91,10 +92,13 @@ func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (
 			delete(t.missing, id)
 			o := database.observation(lock.Key)
 			if o.holders == 0 {
-				o.elsewhere, o.heldAs = t.heldElsewhere(lock.Key, result), database.heldAs(lock.Key)
+				o.elsewhere = t.heldElsewhere(lock.Key, result)
+				o.heldAs = database.heldAs(lock.Key)
 			}
-			o.pollTiming, o.server = timing, result.server
-			o.serverNow, o.queriedAt = result.serverNow, result.serverNow.Add(-result.queryTime)
+			o.pollTiming = timing
+			o.server = result.server
+			o.serverNow = result.serverNow
+			o.queriedAt = result.serverNow.Add(-result.queryTime)
 			changes = append(changes, t.updateLock(id, o)...)
 		}
 	}
@@ -123,7 +127,8 @@ func (t *lockTracker) updateLock(id lockID, o observation) (changes []Term) {
 		t.locks[id] = lock
 	}
 	if lock.previous.server.isOtherCluster(o.server) {
-		if open := lock.reset(); open != nil {
+		open := lock.reset()
+		if open != nil {
 			t.suspend(id, *open)
 		}
 	}
@@ -141,7 +146,8 @@ func (t *lockTracker) updateUnseen(result pollResult, seen map[lockID]bool) (cha
 		case t.missing[id]:
 			lock.state.setUnknown() // its counters continue when the database returns
 		default: // the database was dropped, or the connection uses another one now
-			if open := lock.reset(); open != nil {
+			open := lock.reset()
+			if open != nil {
 				t.suspend(id, *open)
 			}
 			delete(t.locks, id)
@@ -202,7 +208,8 @@ func (t *lockTracker) missingDatabases() []string {
 // expire ends a poll. It marks the locks that no poll has seen for too long, and counts the time of the unknown ones.
 func (t *lockTracker) expire(timing pollTiming) {
 	for _, lock := range t.locks {
-		if lock.state.expire(timing.at, timing.validity); !lock.state.Known && !lock.isUnused() {
+		lock.state.expire(timing.at, timing.validity)
+		if !lock.state.Known && !lock.isUnused() {
 			lock.gaps.count("", timing.at)
 		}
 	}
