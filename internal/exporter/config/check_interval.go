@@ -77,7 +77,8 @@ func checkIntervalFromEnvironment() (time.Duration, error) {
 
 // parseCheckInterval reads the check interval of a lock.
 func parseCheckInterval(text string) (time.Duration, error) {
-	if text = strings.TrimSpace(text); strings.EqualFold(text, "none") {
+	text = strings.TrimSpace(text)
+	if strings.EqualFold(text, "none") {
 		return lockwatch.NoHeartbeat, nil
 	}
 	interval, err := time.ParseDuration(text)

@@ -88,7 +88,8 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 	defer cancel()
 	var stdout, stderr limitedBuffer
 	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	cmd.WaitDelay = time.Second // for processes that the command has started
 	killGroup(cmd)
 	err = cmd.Run()

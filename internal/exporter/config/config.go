@@ -83,7 +83,8 @@ func lockFromEnvironment() (lockwatch.Lock, error) {
 			electionVariable, err)
 	}
 	if text := input.Variable(keyVariable); text != "" {
-		if lock.Key, err = lockkey.Parse(text); err != nil {
+		lock.Key, err = lockkey.Parse(text)
+		if err != nil {
 			return lock, fmt.Errorf("%s: %w", keyVariable, err)
 		}
 	}
@@ -137,16 +138,19 @@ func parse(path, content string) (Config, error) {
 // target reads one target. names has the names of the targets before it.
 func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target {
 	t := Target{Labels: make(map[string]string)}
-	sources, before := 0, len(d.problems)
+	sources := 0
+	before := len(d.problems)
 	d.mapping(n, at, map[string]func(*yaml.Node, string){
 		"name": func(n *yaml.Node, at string) { t.Name = d.uniqueName(n, at, names, "target") },
 		"dsn": func(n *yaml.Node, at string) {
 			sources++
-			t.Source.Origin, t.Source.DSN = d.location(n, at), d.required(n, at)
+			t.Source.Origin = d.location(n, at)
+			t.Source.DSN = d.required(n, at)
 		},
 		"dsn_file": func(n *yaml.Node, at string) {
 			sources++
-			t.Source.Origin, t.Source.DSNFile = d.location(n, at), File{d.location(n, at), d.required(n, at)}
+			t.Source.Origin = d.location(n, at)
+			t.Source.DSNFile = File{d.location(n, at), d.required(n, at)}
 		},
 		"password_file": func(n *yaml.Node, at string) { t.Source.PasswordFile = File{d.location(n, at), d.required(n, at)} },
 		"password_command": func(n *yaml.Node, at string) {
@@ -220,10 +224,12 @@ func (d *decoder) labels(n *yaml.Node, at string, into map[string]string) {
 func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch.Lock {
 	var l lockwatch.Lock
 	var election *lockwatch.Lock
-	hasName, hasKey := false, false
+	hasName := false
+	hasKey := false
 	d.mapping(n, at, map[string]func(*yaml.Node, string){
 		"name": func(n *yaml.Node, at string) {
-			l.Name, hasName = d.uniqueName(n, at, names, "lock of the target"), true
+			l.Name = d.uniqueName(n, at, names, "lock of the target")
+			hasName = true
 		},
 		"key": func(n *yaml.Node, at string) {
 			hasKey = true
@@ -232,7 +238,8 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 			if err != nil {
 				d.problem(n, "%s: %v", at, err)
 			}
-			l.Key, d.warnings = key, append(d.warnings, keyWarnings(d.location(n, at), text)...)
+			l.Key = key
+			d.warnings = append(d.warnings, keyWarnings(d.location(n, at), text)...)
 		},
 		"election": func(n *yaml.Node, at string) {
 			lock, err := lockOf(d.setting(n, at))
@@ -244,7 +251,8 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		},
 		"check_interval": func(n *yaml.Node, at string) {
 			var err error
-			if l.CheckInterval, err = parseCheckInterval(d.setting(n, at)); err != nil {
+			l.CheckInterval, err = parseCheckInterval(d.setting(n, at))
+			if err != nil {
 				d.problem(n, "%s: %q: %v", at, n.Value, err)
 			}
 		},
@@ -255,7 +263,8 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		if l.Name != "" {
 			d.problem(n, "%s: set election or name, not both", at)
 		}
-		l.Name, l.Key = election.Name, cmp.Or(l.Key, election.Key)
+		l.Name = election.Name
+		l.Key = cmp.Or(l.Key, election.Key)
 		return l
 	}
 	switch {
@@ -265,7 +274,8 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		d.problem(n, "%s: a key alone means the default election, which the target already has: "+
 			"add election with a name of your choice", at)
 	case !hasName:
-		l.Name, names[DefaultLock] = DefaultLock, true
+		l.Name = DefaultLock
+		names[DefaultLock] = true
 	case l.Name == "":
 		d.problem(n, "%s.name is missing", at)
 	case !hasKey:

@@ -117,7 +117,8 @@ func (d *decoder) scalar(n *yaml.Node, at string) string {
 		if !set {
 			d.problem(n, "%s: the environment variable %s is not set", at, name)
 		}
-		if d.inserted += len(value); d.inserted > maxExpanded {
+		d.inserted += len(value)
+		if d.inserted > maxExpanded {
 			d.problem(n, "%s: with its variables replaced, the file exceeds the limit of %d MiB", at, maxExpanded>>20)
 			return ""
 		}

@@ -85,7 +85,8 @@ func (p *parsed) dropCommas(dsn string) string {
 			return text
 		}
 		value, hasComma := strings.CutSuffix(unescape(found[2]+found[3]), ",")
-		if commas[key] = strings.Count(value, ","); !hasComma {
+		commas[key] = strings.Count(value, ",")
+		if !hasComma {
 			return text
 		}
 		changed = append(changed, key)

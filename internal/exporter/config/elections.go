@@ -51,14 +51,16 @@ func (e Elections) Resolve(name string) string {
 func (c Config) Only(election string, isFile bool) (Config, error) {
 	wanted, errName := lockOf(strings.TrimPrefix(election, namedPrefix))
 	if key, err := lockkey.Parse(election); err == nil {
-		wanted, errName = lockwatch.Lock{Name: DefaultLock, Key: key}, nil
+		wanted = lockwatch.Lock{Name: DefaultLock, Key: key}
+		errName = nil
 	} else if election == DefaultLock {
 		wanted = defaultLock()
 	}
 	var kept []Target
 	var names []string
 	for _, t := range c.Targets {
-		key, all := Elections(t.Locks).Resolve(election), t.Locks
+		key := Elections(t.Locks).Resolve(election)
+		all := t.Locks
 		if key == election {
 			key = wanted.Key.String()
 		}
@@ -74,7 +76,8 @@ func (c Config) Only(election string, isFile bool) (Config, error) {
 			names = append(names, strings.TrimPrefix(lock.Name, namedPrefix))
 		}
 	}
-	if c.Targets = kept; len(kept) > 0 {
+	c.Targets = kept
+	if len(kept) > 0 {
 		return c, nil
 	}
 	if isFile {

@@ -18,7 +18,8 @@ type Jobs struct {
 // jobs reads the key jobs of a target.
 func (d *decoder) jobs(n *yaml.Node, at string) (j Jobs) {
 	if n.Kind == yaml.ScalarNode && !isNull(n) {
-		if j.Off = d.setting(n, at) == "none"; !j.Off {
+		j.Off = d.setting(n, at) == "none"
+		if !j.Off {
 			d.problem(n, "%s: want none, or a mapping such as {database: app, schema: billing}", at)
 		}
 		return j
@@ -43,7 +44,8 @@ func (t Target) JobsDatabase() string {
 		}
 		named = append(named, lock.Databases...)
 	}
-	if named = slices.Compact(named); len(named) != 1 || named[0] == lockwatch.AllDatabases {
+	named = slices.Compact(named)
+	if len(named) != 1 || named[0] == lockwatch.AllDatabases {
 		return ""
 	}
 	return named[0]

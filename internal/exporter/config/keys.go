@@ -102,7 +102,8 @@ func (p *parsed) applyRules(written []string) (err error) {
 	for i, key := range slices.Backward(written) {
 		position[key] = i + 1
 	}
-	params, toSend := p.config.RuntimeParams, make(map[string]string)
+	params := p.config.RuntimeParams
+	toSend := make(map[string]string)
 	password := slices.IndexFunc(written, isPassword)
 	for _, key := range slices.SortedFunc(maps.Keys(params), func(a, b string) int {
 		return cmp.Or(cmp.Compare(position[a], position[b]), cmp.Compare(a, b))
@@ -124,7 +125,8 @@ func (p *parsed) applyRules(written []string) (err error) {
 			p.ignored = append(p.ignored, name)
 		case refused:
 			// The harmless values of libpq's own keys describe what the exporter does anyway.
-			if err = rule.check(key, params[key]); params[key] != "" && key != "gssencmode" && key != "requiressl" {
+			err = rule.check(key, params[key])
+			if params[key] != "" && key != "gssencmode" && key != "requiressl" {
 				p.ignored = append(p.ignored, key)
 			}
 		default:

@@ -15,14 +15,16 @@ func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node,
 	mappings := 0
 	var visit func(n *yaml.Node)
 	visit = func(n *yaml.Node) {
-		if n = resolve(n); n.Kind != yaml.MappingNode && !isNull(n) {
+		n = resolve(n)
+		if n.Kind != yaml.MappingNode && !isNull(n) {
 			d.problem(n, "%s: want a mapping", orFile(at))
 			return
 		}
 		mappings++
 		var merged []*yaml.Node
 		for i := 0; i+1 < len(n.Content); i += 2 {
-			key, value := resolve(n.Content[i]), resolve(n.Content[i+1])
+			key := resolve(n.Content[i])
+			value := resolve(n.Content[i+1])
 			keyPath := strings.TrimPrefix(at+"."+shownKey(n, key, value), ".")
 			switch {
 			case key.Tag == "!!merge" && merged != nil: // libraries disagree on which one wins

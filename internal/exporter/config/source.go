@@ -48,13 +48,17 @@ func FromEnvironment() (Source, error) {
 	}
 	switch {
 	case input.Variable(dsnVariable) != "":
-		s.Origin, s.DSN = dsnVariable, input.Variable(dsnVariable)
+		s.Origin = dsnVariable
+		s.DSN = input.Variable(dsnVariable)
 	case input.Variable(dsnFileVariable) != "":
-		s.Origin, s.DSNFile = dsnFileVariable, File{dsnFileVariable, input.Variable(dsnFileVariable)}
+		s.Origin = dsnFileVariable
+		s.DSNFile = File{dsnFileVariable, input.Variable(dsnFileVariable)}
 	case input.Variable(fallbackVariable) != "":
-		s.Origin, s.DSN = fallbackVariable, input.Variable(fallbackVariable)
+		s.Origin = fallbackVariable
+		s.DSN = input.Variable(fallbackVariable)
 	case hasLibpqVariable():
-		s.Origin, s.DSN = "the PG* variables", libpqDSN()
+		s.Origin = "the PG* variables"
+		s.DSN = libpqDSN()
 	default:
 		return Source{}, fmt.Errorf("no database given: "+
 			"set %s, %s, %s, or libpq's PGHOST, PGDATABASE and PGUSER, or --config.file",
@@ -113,7 +117,8 @@ func (s Source) Warnings() []string {
 func (s Source) parse() (p parsed, err error) {
 	dsn := s.DSN
 	if s.DSNFile.Path != "" {
-		if dsn, err = s.DSNFile.read(); err != nil {
+		dsn, err = s.DSNFile.read()
+		if err != nil {
 			return parsed{}, err
 		}
 		if cleanDSN(dsn) == "" {

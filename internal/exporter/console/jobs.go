@@ -72,7 +72,8 @@ func PrintJobs(w io.Writer, format string, jobs []jobtable.Job, electionName fun
 func printJob(table io.Writer, j jobtable.Job, election string) string {
 	const longestName = 40 // one name must not widen all rows
 	var details strings.Builder
-	name, state := j.Name, string(j.State)
+	name := j.Name
+	state := string(j.State)
 	if letters := []rune(name); len(letters) > longestName {
 		name = string(letters[:longestName-1]) + "…"
 		Printf(&details, "  name: %s\n", j.Name)

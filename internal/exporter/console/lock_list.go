@@ -99,7 +99,9 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 		"statement regularly on the connection that has the lock, put in that interval instead, such as 10s.\n")
 	keys := byKey(locks)
 	for _, same := range keys[:min(len(keys), maxSettings)] {
-		key, condition, datnames := same[0].Key, "", databasesOf(same)
+		key := same[0].Key
+		condition := ""
+		datnames := databasesOf(same)
 		if len(datnames) > 1 {
 			condition = " (the variables watch only the database of the connection string)"
 		} else if same[0].Elsewhere {
@@ -149,7 +151,8 @@ func byKey(locks []locklist.Lock) (groups [][]locklist.Lock) {
 	for _, l := range locks {
 		i := slices.IndexFunc(groups, func(g []locklist.Lock) bool { return g[0].Key == l.Key && g[0].Target == l.Target })
 		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+			i = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[i] = append(groups[i], l)
 	}

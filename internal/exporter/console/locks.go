@@ -46,7 +46,8 @@ const holderColumns = "PID\tAPPLICATION\tUSER\tCLIENT\tBACKEND START\tHEARTBEAT 
 
 // printHolder ends a row with the cells of holderColumns.
 func printHolder(table io.Writer, holder status.Holder, waiters *int) {
-	start, age := "-", "-"
+	start := "-"
+	age := "-"
 	if holder.BackendStart != nil {
 		start = holder.BackendStart.Format(time.RFC3339)
 	}

@@ -74,12 +74,14 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) (pr
 
 // printTerm adds a row to the table.
 func printTerm(table *longTable, t status.Term) {
-	end, lasted := "unknown", t.LastSeen.Sub(t.Start)
+	end := "unknown"
+	lasted := t.LastSeen.Sub(t.Start)
 	switch {
 	case t.Ongoing:
 		end = "ongoing"
 	case t.End != nil:
-		end, lasted = t.End.UTC().Format(termLayout), t.End.Sub(t.Start)
+		end = t.End.UTC().Format(termLayout)
+		lasted = t.End.Sub(t.Start)
 	}
 	table.add("%s\t%s\t%v\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n",
 		t.Start.UTC().Format(termLayout), end, lasted.Round(time.Millisecond), t.Target, t.Datname, t.Lock, pid(t.PID),

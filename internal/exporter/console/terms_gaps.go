@@ -57,7 +57,8 @@ func (p gapPrinter) isNewest(t status.Term) (bool, error) {
 	name := lockName{t.Target, t.Datname, t.Lock}
 	newest, isKnown := p.newest[name]
 	if !isKnown {
-		if newest = t; !t.Ongoing {
+		newest = t
+		if !t.Ongoing {
 			page, err := p.read(history.Query{Target: t.Target, Datname: t.Datname, Lock: t.Lock, Limit: 1})
 			if err != nil {
 				return false, err
@@ -83,10 +84,13 @@ func (p gapPrinter) print(t judgedTerm) error {
 		seen = *t.End
 	}
 	for i, gap := range t.Gaps {
-		end, atLeast := formatTime(gap.End), ""
+		end := formatTime(gap.End)
+		atLeast := ""
 		// No poll has seen it end. Unknown time is recorded only by the poll that ends it.
 		if isNewest && i == len(t.Gaps)-1 && !gap.End.Before(seen) && gap.Cause != history.Unknown {
-			if end, atLeast = "ongoing", "at least "; time.Since(gap.End) > longestLag {
+			end = "ongoing"
+			atLeast = "at least "
+			if time.Since(gap.End) > longestLag {
 				end = "unknown"
 			}
 		}
@@ -103,7 +107,8 @@ func (p gapPrinter) print(t judgedTerm) error {
 
 func (p gapPrinter) printTerm(t judgedTerm) {
 	length, _ := t.Length()
-	end, lasted := "unknown", length.Round(time.Millisecond).String()
+	end := "unknown"
+	lasted := length.Round(time.Millisecond).String()
 	switch {
 	case t.Ongoing && time.Since(t.LastSeen) > longestLag: // the exporter has lost its server
 		t.AtLeast = true

@@ -63,7 +63,8 @@ func readBolt(f *os.File, add func(*Entry) error) (err error) {
 		if isUnsafe(tx.Cursor().Bucket()) {
 			return errDamagedBolt
 		}
-		head, terms := tx.Bucket([]byte("leader-exporter-history")), tx.Bucket([]byte("terms"))
+		head := tx.Bucket([]byte("leader-exporter-history"))
+		terms := tx.Bucket([]byte("terms"))
 		if head == nil || terms == nil || isUnsafe(head) || string(head.Get([]byte("format"))) != "1" {
 			return errors.New("the bbolt database is not a history of leader-exporter")
 		}
@@ -96,7 +97,8 @@ func hasCycle(f io.ReaderAt, pageSize, root int64) bool {
 			if seen[child.ID] {
 				return true
 			}
-			seen[child.ID], next = true, append(next, child.ID)
+			seen[child.ID] = true
+			next = append(next, child.ID)
 		}
 	}
 	return false
@@ -131,8 +133,13 @@ func parseBoltTerm(key, value []byte) (*Entry, error) {
 	if !ok || len(key)+len(value) >= maxLine || json.Unmarshal(value, &v) != nil {
 		return nil, errDamagedBolt
 	}
-	v.Target, v.Datname, v.Lock, v.PID, v.Start = id.Target, id.Datname, id.Lock, id.PID, id.Start
-	v.StartedAfter, v.SystemIdentifier = v.After, v.Identifier
+	v.Target = id.Target
+	v.Datname = id.Datname
+	v.Lock = id.Lock
+	v.PID = id.PID
+	v.Start = id.Start
+	v.StartedAfter = v.After
+	v.SystemIdentifier = v.Identifier
 	return v.entry()
 }
 
@@ -151,7 +158,8 @@ func parseBoltKey(key []byte) (id ID, ok bool) {
 		if n <= 0 || length > uint64(len(names)-n) {
 			return id, false
 		}
-		*name, names = string(names[n:][:length]), names[n:][length:]
+		*name = string(names[n:][:length])
+		names = names[n:][length:]
 	}
 	return id, len(names) == 0
 }

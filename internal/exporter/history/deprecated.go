@@ -70,11 +70,13 @@ func (s Synchronous) Put(entries []*Entry) error {
 	if s.cfg.Path != "" {
 		before, err := os.Stat(s.cfg.Path)
 		if err == nil {
-			if err = writeFile(s.cfg.Path, 0, lines(records)); err != nil {
+			err = writeFile(s.cfg.Path, 0, lines(records))
+			if err != nil {
 				_ = os.Truncate(s.cfg.Path, before.Size()) // otherwise the next write repairs the file
 			}
 		}
-		if s.appendsLeft -= len(entries); err != nil {
+		s.appendsLeft -= len(entries)
+		if err != nil {
 			s.appendsLeft = 0
 			return err
 		}
@@ -102,14 +104,16 @@ func (s Synchronous) Expire(cutoff time.Time) (int, error) {
 // FromDeprecated returns a term whose start is in today's fields. An older program sets only the deprecated ones.
 func FromDeprecated(t lockwatch.Term) lockwatch.Term {
 	if !t.Holder.TermStart.IsZero() {
-		t.StartedAfter, t.Start = t.After, t.Holder.TermStart
+		t.StartedAfter = t.After
+		t.Start = t.Holder.TermStart
 	}
 	return t
 }
 
 // SnapshotFromDeprecated applies [FromDeprecated] to a copy of a snapshot.
 func SnapshotFromDeprecated(s lockwatch.Snapshot) lockwatch.Snapshot {
-	s.Changes, s.Locks = slices.Clone(s.Changes), slices.Clone(s.Locks)
+	s.Changes = slices.Clone(s.Changes)
+	s.Locks = slices.Clone(s.Locks)
 	for i, t := range s.Changes {
 		s.Changes[i] = FromDeprecated(t)
 	}

@@ -32,7 +32,8 @@ func appendTime(b []byte, t, base time.Time) []byte {
 
 // fill sets the parts in an entry that has its Start.
 func (d *details) fill(e *Entry) {
-	e.Holder.ApplicationName, e.Holder.ClientAddr = d.takeText(), d.takeText()
+	e.Holder.ApplicationName = d.takeText()
+	e.Holder.ClientAddr = d.takeText()
 	if *d != "" {
 		e.Gaps = make([]Gap, d.takeNumber())
 	}

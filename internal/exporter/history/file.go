@@ -118,7 +118,8 @@ func replaceFile(path string, write func(io.Writer) error) error {
 		return err
 	}
 	if folder, err := os.Open(filepath.Dir(path)); err == nil {
-		_, _ = folder.Sync(), folder.Close() // saves the new name; some systems neither can nor need to
+		_ = folder.Sync() // saves the new name; some systems neither can nor need to
+		_ = folder.Close()
 	}
 	return nil
 }

@@ -45,7 +45,8 @@ func CauseOf(state *lockwatch.LockState) Cause {
 // Presume returns a cause for the whole of a term that has no Gaps. The name of the holder decides, unless it still has
 // the lock.
 func Presume(term *lockwatch.Term, state *lockwatch.LockState) Cause {
-	holder, isCurrent := &term.Holder, state.Holder() != nil && state.Term.ID() == term.ID()
+	holder := &term.Holder
+	isCurrent := state.Holder() != nil && state.Term.ID() == term.ID()
 	switch {
 	case isCurrent && state.Verdict != lockwatch.VerdictSilent: // a silent holder may have led before
 		return CauseOf(state)
@@ -74,7 +75,8 @@ func (e *Entry) Until() time.Time {
 // advance accounts for the time from Until to a poll that sees something new. If that time is at most slack, the last
 // state lasts through it, except that no gap grows towards a leader. It returns false if the entry has seen that poll.
 func (e *Entry) advance(to time.Time, seesLeader bool, slack time.Duration) bool {
-	until, last := e.Until(), len(e.Gaps)-1
+	until := e.Until()
+	last := len(e.Gaps) - 1
 	switch isInGap := last >= 0 && e.Gaps[last].End.Equal(until); {
 	case !to.After(until):
 		return false

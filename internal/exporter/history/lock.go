@@ -18,12 +18,14 @@ func (l *fileLock) isHeld() bool { return l.beside != nil || l.itself != nil }
 // take locks the history. It returns errInUse if another exporter has locked it.
 func (l *fileLock) take(path string) error {
 	var err, ownErr error
-	if l.beside, err = openLocked(path + ".lock"); err != nil {
+	l.beside, err = openLocked(path + ".lock")
+	if err != nil {
 		if _, statErr := os.Lstat(path + ".lock"); !isFixed(err) || !errors.Is(statErr, fs.ErrNotExist) {
 			return err
 		}
 	}
-	if l.itself, ownErr = lockItself(path); errors.Is(ownErr, errInUse) {
+	l.itself, ownErr = lockItself(path)
+	if errors.Is(ownErr, errInUse) {
 		l.release()
 		return ownErr
 	}
@@ -36,11 +38,13 @@ func (l *fileLock) take(path string) error {
 // replace replaces the history, which stays locked.
 func (l *fileLock) replace(path string, entries []*record) (err error) {
 	if l.beside == nil {
-		if l.beside, err = openLocked(path + ".lock"); err != nil {
+		l.beside, err = openLocked(path + ".lock")
+		if err != nil {
 			return err
 		}
 	}
-	if err = replaceFile(path, lines(entries)); err == nil {
+	err = replaceFile(path, lines(entries))
+	if err == nil {
 		_ = l.itself.Close() // frees the space of the previous file
 		l.itself = nil
 	}
@@ -48,6 +52,8 @@ func (l *fileLock) replace(path string, entries []*record) (err error) {
 }
 
 func (l *fileLock) release() {
-	_, _ = l.itself.Close(), l.beside.Close() // nothing was written
+	// Nothing was written.
+	_ = l.itself.Close()
+	_ = l.beside.Close()
 	*l = fileLock{}
 }

@@ -13,7 +13,8 @@ func openLocked(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if isFixed(err) {
 		if readable, readErr := os.Open(path); readErr == nil { // from a time when the folder was writable
-			f, err = readable, nil
+			f = readable
+			err = nil
 		}
 	}
 	if err != nil {

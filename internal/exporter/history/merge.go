@@ -46,7 +46,8 @@ func (p poll) addOwn(own []*record, newest *record) {
 		}
 	}
 	for _, r := range own {
-		seen, terms := r.entry(), p.store.terms.get(r.lock.Value())
+		seen := r.entry()
+		terms := p.store.terms.get(r.lock.Value())
 		if known, previous := p.find(&seen.Term); known != nil {
 			p.endMissed(previous, seen.Start)
 		}
@@ -77,7 +78,8 @@ func (p poll) continueTerm(known *record, seen *Entry) {
 			p.addFrom(&e, gap, from)
 		}
 	}
-	if e.setTerm(seen.Term); !e.End.IsZero() {
+	e.setTerm(seen.Term)
+	if !e.End.IsZero() {
 		e.End = later(e.End, from)
 	}
 	p.store.put(newRecord(&e))
@@ -94,7 +96,10 @@ func (p poll) splitTerm(seen *Entry, fileEnd time.Time) {
 	}
 	if seen.LastSeen.After(fileEnd) && !seen.LastSeen.Before(start) {
 		e := Entry{Target: p.target, Term: seen.Term, Gaps: []Gap{}}
-		e.StartedAfter, e.Start, e.LastSeen, e.End = fileEnd, start, start, time.Time{}
+		e.StartedAfter = fileEnd
+		e.Start = start
+		e.LastSeen = start
+		e.End = time.Time{}
 		_, previous := p.find(&e.Term)
 		p.endMissed(previous, start)
 		r := p.store.put(newRecord(&e))
@@ -110,7 +115,8 @@ func (p poll) continueGaps(last *record, seen *Entry) {
 	if seen.Gaps == nil || !seen.Until().After(e.Until()) {
 		return
 	}
-	if e.advance(from, false, p.slack()); e.End.IsZero() {
+	e.advance(from, false, p.slack())
+	if e.End.IsZero() {
 		e.End = from
 	}
 	for _, gap := range seen.Gaps {
@@ -144,7 +150,8 @@ func (p poll) match(term *lockwatch.Term) *record {
 	if known != nil && known.isOpen() {
 		return known
 	}
-	terms, start := p.store.terms.get(lockID{p.target, term.Datname, term.Lock}), newInstant(term.Start)
+	terms := p.store.terms.get(lockID{p.target, term.Datname, term.Lock})
+	start := newInstant(term.Start)
 	if !term.End.IsZero() {
 		terms = terms[:sort.Search(len(terms), func(i int) bool { return !terms[i].start.before(newInstant(term.End)) })]
 	}
@@ -173,13 +180,16 @@ func (e *Entry) Is(term *lockwatch.Term) bool {
 	fits := func(a, b *lockwatch.Term) bool {
 		return !a.StartedAfter.After(b.LastSeen) && (a.End.IsZero() || b.Start.Before(a.End))
 	}
-	a, b := e.Holder.BackendStart, term.Holder.BackendStart
+	a := e.Holder.BackendStart
+	b := term.Holder.BackendStart
 	return e.Holder.PID == term.Holder.PID && (a.IsZero() || b.IsZero() || a.Equal(b)) && e.Key == term.Key &&
 		e.Server.Started.Equal(term.Server.Started) && fits(&e.Term, term) && fits(term, &e.Term)
 }
 
 // setTerm sets a later state of the term. Its start stays, because that identifies it.
 func (e *Entry) setTerm(term lockwatch.Term) {
-	term.StartedAfter, term.Start, term.LastSeen = e.StartedAfter, e.Start, later(term.LastSeen, e.LastSeen)
+	term.StartedAfter = e.StartedAfter
+	term.Start = e.Start
+	term.LastSeen = later(term.LastSeen, e.LastSeen)
 	e.Term = term
 }

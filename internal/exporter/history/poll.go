@@ -11,7 +11,8 @@ import (
 func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p, unsaved := poll{s, target, snapshot.Interval}, len(s.unsaved)
+	p := poll{s, target, snapshot.Interval}
+	unsaved := len(s.unsaved)
 	s.intervals[target] = snapshot.Interval
 	// A program can build a snapshot without streaks. Its terms get no gaps.
 	hasStreaks := slices.ContainsFunc(snapshot.Locks, func(l lockwatch.LockState) bool { return !l.Streak.End.IsZero() })
@@ -98,7 +99,8 @@ func (p poll) update(term lockwatch.Term) *record {
 	if e.Gaps != nil {
 		e.advance(term.End, false, p.slack())
 	}
-	e.Target, e.Term = p.target, term
+	e.Target = p.target
+	e.Term = term
 	return p.store.set(&e)
 }
 
@@ -118,7 +120,8 @@ func (p poll) seeEnd(term lockwatch.Term) {
 // current returns the term of a lock with the start that it has in the history. That differs if another exporter has
 // stored the term, or has seen it end. It returns false if the poll is older than that end.
 func (p poll) current(state *lockwatch.LockState) (lockwatch.Term, bool) {
-	term, now := *state.Term, state.Streak.End
+	term := *state.Term
+	now := state.Streak.End
 	asked := term
 	asked.LastSeen = later(term.LastSeen, now)
 	switch known := p.match(&asked); {
@@ -128,7 +131,9 @@ func (p poll) current(state *lockwatch.LockState) (lockwatch.Term, bool) {
 		e.setTerm(term)
 		return e.Term, true
 	case term.Start.Before(now): // the same session has taken the lock again
-		term.StartedAfter, term.Start, term.LastSeen = known.end.time(), now, now
+		term.StartedAfter = known.end.time()
+		term.Start = now
+		term.LastSeen = now
 		p.store.inherited[ID{term.ID(), p.target}.recordID()] = true
 		return term, now.After(term.StartedAfter)
 	}
@@ -226,7 +231,8 @@ func (p poll) seeFree(state *lockwatch.LockState) {
 	e := p.measured(terms[len(terms)-1], state)
 	isChange := e.advance(state.Streak.Start, false, p.slack())
 	e.add(Gap{later(state.Streak.Start, e.End), state.Streak.End, CauseOf(state)})
-	if r := p.store.set(&e); isChange {
+	r := p.store.set(&e)
+	if isChange {
 		p.store.queue(r)
 	}
 }
@@ -237,7 +243,8 @@ func (p poll) measured(r *record, state *lockwatch.LockState) Entry {
 	e := r.entry()
 	if e.Gaps == nil {
 		end := e.End
-		e.Gaps, e.End = []Gap{}, time.Time{}
+		e.Gaps = []Gap{}
+		e.End = time.Time{}
 		if cause := Presume(&e.Term, state); cause != "" {
 			e.add(Gap{e.Start, e.LastSeen, cause})
 		}

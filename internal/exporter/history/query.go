@@ -70,7 +70,8 @@ func (s *Store) Terms(q Query) (Page, error) {
 			rest = append(rest, terms[:end])
 		}
 	}
-	after, now := newInstant(q.From), newInstant(time.Now())
+	after := newInstant(q.From)
+	now := newInstant(time.Now())
 	return rest.page(cmp.Or(q.Limit, defaultLimit), func(r *record) bool {
 		return q.From.IsZero() || after.before(cmp.Or(r.end, now)) || byGap[r]
 	}), nil
@@ -107,7 +108,8 @@ func (h *newestFirst) page(limit int, isSelected func(*record) bool) (page Page)
 		default:
 			page.Terms = append(page.Terms, terms[n].entry())
 		}
-		if (*h)[0] = terms[:n]; n > 0 {
+		(*h)[0] = terms[:n]
+		if n > 0 {
 			heap.Fix(h, 0)
 		} else {
 			heap.Pop(h)
@@ -121,7 +123,8 @@ func (h *newestFirst) Len() int { return len(*h) }
 
 // Less implements [heap.Interface].
 func (h *newestFirst) Less(i, j int) bool {
-	a, b := (*h)[i], (*h)[j]
+	a := (*h)[i]
+	b := (*h)[j]
 	return byID(a[len(a)-1], b[len(b)-1]) > 0
 }
 

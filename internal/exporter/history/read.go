@@ -52,7 +52,8 @@ type HeldLocks struct{ locks map[lockID]bool }
 func ReadHeldLocks(path string) (HeldLocks, error) {
 	held := HeldLocks{make(map[lockID]bool)}
 	return held, scanFile(path, func(e *Entry) error {
-		if held.locks[lockID{e.Target, e.Datname, e.Lock}] = true; len(held.locks) > maxFileTerms {
+		held.locks[lockID{e.Target, e.Datname, e.Lock}] = true
+		if len(held.locks) > maxFileTerms {
 			return errTooManyTerms
 		}
 		return nil

@@ -60,7 +60,8 @@ func newRecord(e *Entry) *record {
 
 // entry returns the term, with its times in UTC.
 func (r *record) entry() Entry {
-	lock, c := r.lock.Value(), r.common.Value()
+	lock := r.lock.Value()
+	c := r.common.Value()
 	e := Entry{Target: lock.target, Term: lockwatch.Term{
 		Datname: lock.datname, Lock: lock.name, Key: c.key,
 		StartedAfter: r.startedAfter.time(), Start: r.start.time(), LastSeen: r.lastSeen.time(), End: r.end.time(),

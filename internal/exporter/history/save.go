@@ -93,7 +93,8 @@ func (s *Store) report(err error) {
 	before := s.err
 	s.err = err
 	s.mu.Unlock()
-	ctx, file := context.Background(), slog.String("file", s.cfg.Path)
+	ctx := context.Background()
+	file := slog.String("file", s.cfg.Path)
 	switch {
 	case err == nil && before != nil:
 		s.cfg.Logger.InfoContext(ctx, "history saved again", file)
@@ -119,10 +120,12 @@ func (s *Store) write() (err error) {
 			return err
 		}
 	}
-	if s.appendsLeft -= len(entries); s.appendsLeft <= 0 || time.Since(s.replacedAt) > 24*time.Hour {
+	s.appendsLeft -= len(entries)
+	if s.appendsLeft <= 0 || time.Since(s.replacedAt) > 24*time.Hour {
 		entries = s.takeAll()
 		err = s.writeAll(entries)
-		s.appendsLeft, s.replacedAt = len(entries)+maxOutdated, time.Now()
+		s.appendsLeft = len(entries) + maxOutdated
+		s.replacedAt = time.Now()
 	} else if len(entries) > 0 {
 		err = writeFile(s.cfg.Path, 0, lines(entries))
 	}
@@ -134,7 +137,8 @@ func (s *Store) write() (err error) {
 
 // writeAll replaces the file. If the folder does not allow that, it appends what the file lacks.
 func (s *Store) writeAll(entries []*record) error {
-	ctx, file := context.Background(), slog.String("file", s.cfg.Path)
+	ctx := context.Background()
+	file := slog.String("file", s.cfg.Path)
 	original, err := keepOriginal(s.cfg.Path)
 	if err == nil {
 		err = s.lock.replace(s.cfg.Path, entries)
@@ -145,7 +149,8 @@ func (s *Store) writeAll(entries []*record) error {
 	case original != "" && err == nil:
 		s.cfg.Logger.InfoContext(ctx, "history converted", file, slog.String("original", original))
 	case isFixed(err):
-		if err = appendMissing(s.cfg.Path, entries); err == nil && !s.appendsOnly.Swap(true) {
+		err = appendMissing(s.cfg.Path, entries)
+		if err == nil && !s.appendsOnly.Swap(true) {
 			s.cfg.Logger.WarnContext(ctx, "history cannot be replaced, so it keeps growing: make its folder writable", file)
 		}
 		return err

@@ -119,7 +119,8 @@ func (c *connections) closeIdle(at time.Time, unread int) bool {
 	var oldest net.Conn
 	for conn, state := range c.open {
 		if !state.idleSince.IsZero() && !state.idleSince.After(at) && state.unread >= unread {
-			oldest, at = conn, state.idleSince
+			oldest = conn
+			at = state.idleSince
 		}
 	}
 	if oldest == nil {

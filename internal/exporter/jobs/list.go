@@ -16,13 +16,16 @@ const maxAge = 2 * time.Minute
 // List returns what is known now, without waiting. The list is empty if no database has a table of jobs.
 func (r *Reader) List() (list List) {
 	r.mu.Lock()
-	databases, excluded, readings := r.databases, r.excluded, r.last
+	databases := r.databases
+	excluded := r.excluded
+	readings := r.last
 	r.mu.Unlock()
 	s := r.cfg.Snapshot()
 	note := func(kind Kind, datname, text string) {
 		list.Problems = append(list.Problems, Problem{Target: r.cfg.Target, Datname: datname, Error: text, Kind: kind})
 	}
-	seen, hasNoTable := map[string]bool{}, true
+	seen := map[string]bool{}
+	hasNoTable := true
 	for _, database := range databases {
 		last, isRead := readings[database]
 		datname := cmp.Or(last.datname, database)
@@ -35,7 +38,8 @@ func (r *Reader) List() (list List) {
 		if reason == "" && (!isRead || last.hasTable && time.Since(last.at) > maxAge+2*s.Interval) {
 			reason = "the exporter is still reading the jobs"
 		}
-		switch hasNoTable = hasNoTable && isEmpty; {
+		hasNoTable = hasNoTable && isEmpty
+		switch {
 		case reason == "" || isEmpty:
 			list.add(last)
 		case last.hasTable:
@@ -61,7 +65,8 @@ func (r *Reader) List() (list List) {
 func (p Problem) isUnread() bool { return p.Kind == Unread }
 
 func (l *List) add(r reading) {
-	l.Jobs, l.Schemas = append(l.Jobs, r.Jobs...), append(l.Schemas, r.Schemas...)
+	l.Jobs = append(l.Jobs, r.Jobs...)
+	l.Schemas = append(l.Schemas, r.Schemas...)
 	l.Problems = append(l.Problems, r.Problems...)
 	if !r.Now.IsZero() {
 		l.Now = r.Now.Add(time.Since(r.at))
@@ -76,7 +81,8 @@ func (r *Reader) logChanges() {
 		if p.Kind == Vague || p.Kind == Excluded {
 			continue
 		}
-		if present[place] = true; r.logged[place] {
+		present[place] = true
+		if r.logged[place] {
 			continue
 		}
 		logger := r.cfg.Logger.With(slog.String("datname", p.Datname), slog.String("schema", p.Schema),

@@ -90,7 +90,8 @@ func (r *Reader) Collect(ch chan<- prometheus.Metric) {
 	sent := map[series]bool{}
 	send := func(metric int, value float64, labels ...string) {
 		key := series{metric: metric}
-		if copy(key.labels[:], labels); !sent[key] {
+		copy(key.labels[:], labels)
+		if !sent[key] {
 			sent[key] = true
 			ch <- prometheus.MustNewConstMetric(r.metrics[metric], prometheus.GaugeValue, value, labels...)
 		}
@@ -112,9 +113,11 @@ func (r *Reader) Collect(ch chan<- prometheus.Metric) {
 	for _, j := range watched[:min(len(watched), maxPublished)] {
 		lock, election, _ := strings.Cut(j.watchedAs, "/") // as package collector does
 		if own := r.cfg.Labels["election"]; election == "" || own != "" {
-			lock, election = j.watchedAs, own
+			lock = j.watchedAs
+			election = own
 		}
-		labels, due := []string{j.Datname, j.Schema, lock, election, j.Name, string(j.State)}, j.NextDue
+		labels := []string{j.Datname, j.Schema, lock, election, j.Name, string(j.State)}
+		due := j.NextDue
 		if j.PausedUntil != nil && j.PausedUntil.After(due) {
 			due = *j.PausedUntil
 		}

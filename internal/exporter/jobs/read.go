@@ -45,7 +45,8 @@ type visit struct {
 func read(ctx context.Context, cfg Config, database string, previous reading) reading {
 	v := &visit{cfg: cfg, reading: reading{datname: cmp.Or(previous.datname, database), hasTable: previous.hasTable}}
 	var err error
-	if v.settings, err = cfg.ConnConfig(); err == nil {
+	v.settings, err = cfg.ConnConfig()
+	if err == nil {
 		v.database = cmp.Or(database, v.settings.Database, v.settings.User)
 		v.datname = cmp.Or(v.datname, v.database)
 		err = v.readSchemas(ctx)
@@ -99,7 +100,8 @@ func (v *visit) step(ctx context.Context, do func(context.Context) error) (err e
 	ctx, cancel := context.WithTimeoutCause(ctx, v.cfg.Timeout, fmt.Errorf("no answer within %v", v.cfg.Timeout))
 	defer cancel()
 	if v.conn == nil || v.conn.IsClosed() {
-		if v.conn, err = connect(ctx, v.settings, v.database); err != nil {
+		v.conn, err = connect(ctx, v.settings, v.database)
+		if err != nil {
 			return err
 		}
 	}
@@ -130,7 +132,8 @@ func (v *visit) find(ctx context.Context) (wanted []jobtable.Tables, _ error) {
 		v.note(Excluded, "", fmt.Errorf("the key jobs leaves out all schemas but %s", v.cfg.Schema), "")
 	}
 	// With several hosts, the watcher may have found another server.
-	if v.hasTable = len(wanted) > 0; v.hasTable && string(server.Rows[0][1]) == "t" {
+	v.hasTable = len(wanted) > 0
+	if v.hasTable && string(server.Rows[0][1]) == "t" {
 		return nil, errStandby
 	}
 	return wanted, nil
@@ -143,7 +146,8 @@ func (v *visit) readSchema(ctx context.Context, tables jobtable.Tables) error {
 	}
 	lack := tables.WhyNoAttempts(stored)
 	schema := Schema{Datname: v.datname, Name: jobtable.Shorten(tables.Schema), HasAttempts: lack == nil}
-	v.Now, v.Schemas = now, append(v.Schemas, schema)
+	v.Now = now
+	v.Schemas = append(v.Schemas, schema)
 	watched := v.cfg.Snapshot().Locks
 	for _, j := range stored {
 		v.Jobs = append(v.Jobs, newJob(v.cfg, schema, j, watched))

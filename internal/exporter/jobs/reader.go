@@ -90,7 +90,8 @@ func (r *Reader) Note(s lockwatch.Snapshot) {
 	// Behind a pooler, the first database can have another name than the watcher sees.
 	others = slices.DeleteFunc(others, func(name string) bool { return name == r.last[r.cfg.Database].datname })
 	if r.cfg.IsNamed {
-		r.excluded, others = others, nil
+		r.excluded = others
+		others = nil
 	}
 	r.databases = append([]string{r.cfg.Database}, others...)
 	r.start(steady())
@@ -113,14 +114,16 @@ func (r *Reader) otherDatabases(s lockwatch.Snapshot) (names []string) {
 // Refresh starts the readings that are due for a request, and waits for them until ctx ends. It waits for no reading
 // that began more than patience ago, so a server that hangs does not slow down every request.
 func Refresh(ctx context.Context, readers []*Reader, patience time.Duration) {
-	started, done := make([]time.Time, len(readers)), make([]chan struct{}, len(readers))
+	started := make([]time.Time, len(readers))
+	done := make([]chan struct{}, len(readers))
 	for i, r := range readers {
 		canRead := obstacle(r.cfg.Snapshot()) == ""
 		r.mu.Lock()
 		if canRead {
 			r.start(onRequest())
 		}
-		started[i], done[i] = r.started, r.done
+		started[i] = r.started
+		done[i] = r.done
 		r.mu.Unlock()
 	}
 	timer := time.NewTimer(patience)
@@ -160,7 +163,8 @@ func (r *Reader) start(p pace) {
 	unit := min(r.cfg.PollInterval, time.Second)
 	var due []string
 	for _, database := range r.databases {
-		last, wait := r.last[database], p.withoutTable
+		last := r.last[database]
+		wait := p.withoutTable
 		if last.hasTable {
 			wait = p.withTable
 		} else if last.at.Sub(r.newTerm) < steady().withTable*unit { // a new leader may be about to create the tables
@@ -171,7 +175,8 @@ func (r *Reader) start(p pace) {
 		}
 	}
 	if len(due) > 0 {
-		r.started, r.done = time.Now(), make(chan struct{})
+		r.started = time.Now()
+		r.done = make(chan struct{})
 		go r.update(due) // Wait waits for it
 	}
 }

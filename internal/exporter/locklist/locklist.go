@@ -91,7 +91,8 @@ func byServer(sessions []*session) (groups []group) {
 	for _, s := range sessions {
 		i := slices.IndexFunc(groups, func(g group) bool { return s.server != "" && g[0].server == s.server })
 		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+			i = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[i] = append(groups[i], s)
 	}
@@ -115,7 +116,9 @@ func (g group) list(ctx context.Context) Server {
 		server.Error = strings.Join(strings.Fields(err.Error()), " ") // pgx writes one line for each address
 		return server
 	}
-	server.Locks, server.Omitted, server.Hidden = []Lock{}, got.omitted, got.hidden
+	server.Locks = []Lock{}
+	server.Omitted = got.omitted
+	server.Hidden = got.hidden
 	kinds := kindsOf(got.entries, watched)
 	for i, e := range got.entries {
 		s, isWatched := g.targetOf(e)
@@ -158,7 +161,8 @@ func kindsOf(entries []entry, watched []lockkey.Key) []Kind {
 	}
 	hasTerm := make(map[holding]bool)
 	for _, e := range entries {
-		barriers[e.key.Barrier()], hasTerm[holding{e.Owner, e.asBarrier()}] = true, true
+		barriers[e.key.Barrier()] = true
+		hasTerm[holding{e.Owner, e.asBarrier()}] = true
 	}
 	kinds := make([]Kind, len(entries))
 	for i, e := range entries {

@@ -96,10 +96,12 @@ func (s *session) read(ctx context.Context, watched []lockkey.Key) (r reading, e
 	}
 	r.holders = make(map[string]status.Holder)
 	for i, e := range r.entries {
-		if r.entries[i].key, err = lockkey.FromColumns(e.Classid, e.Objid, e.Objsubid); err != nil {
+		r.entries[i].key, err = lockkey.FromColumns(e.Classid, e.Objid, e.Objsubid)
+		if err != nil {
 			return r, errInvalidResponse
 		}
-		r.holders[e.Owner], r.omitted = status.Holder{PID: e.PID}, e.Total-len(r.entries)
+		r.holders[e.Owner] = status.Holder{PID: e.PID}
+		r.omitted = e.Total - len(r.entries)
 	}
 	if err := r.addSessions(ctx, s); err != nil {
 		return r, err
@@ -150,7 +152,8 @@ func (r *reading) addPrepared(ctx context.Context, s *session) error {
 	for _, e := range r.entries {
 		if e.PID == 0 {
 			r.holders[e.Owner] = status.Holder{Visible: true, ApplicationName: new("prepared transaction")}
-			owners[e.XID], xids = e.Owner, append(xids, fmt.Sprint(e.XID))
+			owners[e.XID] = e.Owner
+			xids = append(xids, fmt.Sprint(e.XID))
 		}
 	}
 	if len(xids) == 0 {

@@ -14,7 +14,8 @@ type readers struct {
 
 // offer closes the session, or the one that it replaces. A session whose server is unknown stays.
 func (r *readers) offer(s *session) {
-	if spare := r.choose(s); spare != nil {
+	spare := r.choose(s)
+	if spare != nil {
 		spare.close()
 	}
 }

@@ -28,10 +28,13 @@ func (r Removed) String() string {
 
 // Update receives the state of all locks of a target, and compares it with that of the last call.
 func (c *Changes) Update(target string, locks []Lock) (changed []Lock, removed []Removed) {
-	last, current, isWatched := c.last[target], make(map[lockID]string), make(map[string]bool)
+	last := c.last[target]
+	current := make(map[lockID]string)
+	isWatched := make(map[string]bool)
 	for _, lock := range locks {
 		id := lockID{lock.Lock, lock.Datname}
-		current[id], isWatched[lock.Lock] = lock.String(), true
+		current[id] = lock.String()
+		isWatched[lock.Lock] = true
 		if last[id] != current[id] {
 			changed = append(changed, lock)
 		}
@@ -52,7 +55,8 @@ func (c *Changes) Update(target string, locks []Lock) (changed []Lock, removed [
 	if c.last == nil {
 		c.last = make(map[string]map[lockID]string)
 	}
-	if c.last[target] = current; len(current) == 0 {
+	c.last[target] = current
+	if len(current) == 0 {
 		delete(c.last, target)
 	}
 	return changed, removed

@@ -36,9 +36,11 @@ type Term struct {
 
 // Length returns for how long the holder had the lock. If polls have missed its start or its end, that is a minimum.
 func (t Term) Length() (length time.Duration, isExact bool) {
-	end, isEndKnown := t.LastSeen, t.Ongoing
+	end := t.LastSeen
+	isEndKnown := t.Ongoing
 	if t.End != nil && t.End.Sub(t.LastSeen) < Inexact {
-		end, isEndKnown = *t.End, true
+		end = *t.End
+		isEndKnown = true
 	}
 	return end.Sub(t.Start), isEndKnown && t.Start.Sub(deref(t.StartedAfter)) <= Inexact
 }

@@ -84,7 +84,8 @@ func NewTimeline(lock Lock, s lockwatch.Snapshot, terms []history.Entry, now tim
 
 // paintTerm adds a term and its gaps.
 func (t *Timeline) paintTerm(e *history.Entry, state *lockwatch.LockState, slack time.Duration) {
-	holder, end := holderName(&e.Holder), e.LastSeen
+	holder := holderName(&e.Holder)
+	end := e.LastSeen
 	if !e.End.IsZero() && (e.Gaps != nil || e.End.Sub(e.LastSeen) <= slack) {
 		end = e.End
 	}
@@ -107,9 +108,11 @@ func (t *Timeline) paintTerm(e *history.Entry, state *lockwatch.LockState, slack
 
 // paintPresent continues the known state of the lock up to now. last is its newest term, or zero.
 func (t *Timeline) paintPresent(last *history.Entry, state *lockwatch.LockState, leaderlessSince time.Time) {
-	from, holder := last.Until(), ""
+	from := last.Until()
+	holder := ""
 	if state.Term != nil {
-		from, holder = later(from, state.Term.Start), holderName(&state.Term.Holder)
+		from = later(from, state.Term.Start)
+		holder = holderName(&state.Term.Holder)
 	}
 	if last.Gaps == nil && !state.Verdict.Leads() {
 		from = leaderlessSince
@@ -193,7 +196,8 @@ func (t *Timeline) fill(slack time.Duration) {
 
 // Leaderless returns for how long nobody has led, and whether polls saw a leader just before that time.
 func (t Timeline) Leaderless() (length time.Duration, isExact bool) {
-	since, isUnbroken := t.Now, true
+	since := t.Now
+	isUnbroken := true
 	for _, p := range slices.Backward(t.Periods) {
 		switch {
 		case p.Kind == Led:

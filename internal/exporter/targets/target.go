@@ -58,9 +58,12 @@ func (c Config) targets(file config.Config) (all []target) {
 // newWatcher returns a watcher for the target, which can connect until ctx ends. cfg has the settings that the
 // configuration does not contain.
 func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch.Watcher {
-	cfg.ConnConfig, cfg.Locks = t.pollConnector(ctx), t.Locks
-	cfg.PollInterval, cfg.PollTimeout = t.options.PollInterval, t.options.PollTimeout
-	cfg.MaxDutyCycle, cfg.CheckInterval = t.options.MaxDutyCycle, t.checkInterval
+	cfg.ConnConfig = t.pollConnector(ctx)
+	cfg.Locks = t.Locks
+	cfg.PollInterval = t.options.PollInterval
+	cfg.PollTimeout = t.options.PollTimeout
+	cfg.MaxDutyCycle = t.options.MaxDutyCycle
+	cfg.CheckInterval = t.checkInterval
 	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))
 	w, err := lockwatch.New(cfg)
 	if err != nil {
@@ -71,7 +74,8 @@ func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch
 
 // pollConnector fails if the password command has used up the time of the poll, which would else blame the network.
 func (t target) pollConnector(ctx context.Context) func() (*pgx.ConnConfig, error) {
-	connector, limit := t.Source.Connector(ctx), cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
+	connector := t.Source.Connector(ctx)
+	limit := cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
 	return func() (*pgx.ConnConfig, error) {
 		begin := time.Now()
 		settings, err := connector()
@@ -86,8 +90,13 @@ func (t target) pollConnector(ctx context.Context) func() (*pgx.ConnConfig, erro
 // newReader returns a reader for the jobs of the target, which can connect until ctx ends. cfg has the settings that
 // the configuration does not contain.
 func (t target) newReader(ctx context.Context, cfg jobs.Config) *jobs.Reader {
-	cfg.Target, cfg.Labels, cfg.Locks, cfg.ConnConfig = t.Name, t.Labels, t.Locks, t.Source.Connector(ctx)
-	cfg.Database, cfg.IsNamed, cfg.Schema = t.JobsDatabase(), t.Jobs.Database != "", t.Jobs.Schema
+	cfg.Target = t.Name
+	cfg.Labels = t.Labels
+	cfg.Locks = t.Locks
+	cfg.ConnConfig = t.Source.Connector(ctx)
+	cfg.Database = t.JobsDatabase()
+	cfg.IsNamed = t.Jobs.Database != ""
+	cfg.Schema = t.Jobs.Schema
 	cfg.PollInterval = cmp.Or(t.options.PollInterval, lockwatch.DefaultPollInterval)
 	cfg.Timeout = cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
 	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))

@@ -58,7 +58,8 @@ func (e *Events) Note(target status.Target, s lockwatch.Snapshot) {
 		page.Terms = append(page.Terms, history.Entry{Target: target.Name, Term: term})
 	}
 	target.Snapshot = func() lockwatch.Snapshot { return s }
-	terms, locks := status.NewTermsResponse(page, []status.Target{target}).Terms, target.LockStates(s)
+	terms := status.NewTermsResponse(page, []status.Target{target}).Terms
+	locks := target.LockStates(s)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.noted != nil {

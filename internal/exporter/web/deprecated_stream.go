@@ -81,7 +81,8 @@ func (s *stream) begin(lastID string, targets func() []status.Target, turn semap
 	_ = http.NewResponseController(s.w).SetReadDeadline(time.Time{}) // the server's timeout would end the stream
 	s.events.activate(targets)
 	var found bool
-	if s.position, found = s.events.find(lastID); found {
+	s.position, found = s.events.find(lastID)
+	if found {
 		s.write(": resumed\n\n")
 		return
 	}
@@ -147,7 +148,8 @@ func (s *stream) write(text string) {
 	control := http.NewResponseController(s.w)
 	_ = control.SetWriteDeadline(time.Now().Add(sendTimeout))
 	_, err := io.WriteString(s.w, text)
-	if s.err = errors.Join(err, control.Flush()); s.err == nil {
+	s.err = errors.Join(err, control.Flush())
+	if s.err == nil {
 		_ = control.SetWriteDeadline(time.Time{}) // with HTTP/2, it would also end a quiet stream
 	}
 }

@@ -99,18 +99,21 @@ func termsQuery(raw string) (history.Query, error) {
 	var problems []error
 	for name, bound := range map[string]*time.Time{"from": &q.From, "to": &q.To} {
 		if text := values.Get(name); text != "" {
-			if *bound, err = time.Parse(time.RFC3339Nano, text); err != nil {
+			*bound, err = time.Parse(time.RFC3339Nano, text)
+			if err != nil {
 				problems = append(problems, fmt.Errorf("parameter %s: %.40q is not an RFC 3339 time, such as 2026-12-02T15:04:05Z",
 					name, text))
 			}
 		}
 	}
 	text := values.Get("gaps")
-	if q.Gaps = text == "true"; !q.Gaps && text != "false" && text != "" {
+	q.Gaps = text == "true"
+	if !q.Gaps && text != "false" && text != "" {
 		problems = append(problems, fmt.Errorf("parameter gaps: %.40q is neither true nor false", text))
 	}
 	if text := values.Get("limit"); text != "" {
-		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > status.MaxTerms {
+		q.Limit, err = strconv.Atoi(text)
+		if err != nil || q.Limit < 1 || q.Limit > status.MaxTerms {
 			problems = append(problems, fmt.Errorf("parameter limit: %.40q is not an integer from 1 to %d",
 				text, status.MaxTerms))
 		}

@@ -69,7 +69,8 @@ func leaderHeadline(lock status.Lock, terms []Term, past status.Timeline) headli
 	}
 	for _, p := range past.Periods {
 		if p.Kind == status.Gap && p.To.After(start) { // the holder was silent, or waited
-			start, isExact = p.To, true
+			start = p.To
+			isExact = true
 		}
 	}
 	h.When = ", for " + atLeast(isExact) + age(past.Now, start)
@@ -91,7 +92,8 @@ func summary(rows []lockRow) string {
 	if len(rows) == 1 {
 		return rows[0].Headline.Who
 	}
-	led, unverified := 0, 0
+	led := 0
+	unverified := 0
 	for _, row := range rows {
 		if row.Headline.Tone == toneGood {
 			led++

@@ -44,7 +44,8 @@ func (p *page) addJobs(readers []*jobs.Reader) {
 		for _, job := range list.Jobs {
 			e := election{job.Target, job.Datname, job.Key}
 			if tables[e] == nil {
-				tables[e], order = &jobTable{Now: list.Now}, append(order, e)
+				tables[e] = &jobTable{Now: list.Now}
+				order = append(order, e)
 			}
 			tables[e].Jobs = append(tables[e].Jobs, job)
 		}
@@ -148,7 +149,8 @@ func (t *jobTable) Counts() string {
 	var states []jobtable.State
 	count := make(map[jobtable.State]int)
 	for _, job := range t.Jobs {
-		if count[job.State]++; !slices.Contains(states, job.State) {
+		count[job.State]++
+		if !slices.Contains(states, job.State) {
 			states = append(states, job.State)
 		}
 	}

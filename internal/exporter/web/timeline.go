@@ -77,10 +77,12 @@ func (t timeline) Bars() []bar {
 }
 
 func (t timeline) newBar(p status.Period, class, title string) bar {
-	least, height := 1.0, 14
+	least := 1.0
+	height := 14
 	switch p.Kind {
 	case status.Gap:
-		least, height = minGapWidth, 20
+		least = minGapWidth
+		height = 20
 	case status.Unseen:
 		height = 6
 	}
