@@ -52,6 +52,7 @@ func (t *lockTracker) questions() (questions []question) {
 	for id, lock := range t.locks {
 		wasHeld[id.lock] = wasHeld[id.lock] || lock.wasHeld
 	}
+
 	for _, id := range t.ids() { // the same order gives the same statement
 		lock := t.locks[id]
 		switch o := lock.previous; {
@@ -65,6 +66,7 @@ func (t *lockTracker) questions() (questions []question) {
 			})
 		}
 	}
+
 	return questions
 }
 
@@ -105,10 +107,12 @@ func holderSQL(lock *trackedLock) string {
 	} else if o.canAsk {
 		return "(SELECT 0 WHERE " + where + ")"
 	}
+
 	answer := "COALESCE(pg_catalog.extract('epoch', state_change), 0)"
 	if o.activity.HasTerm && !o.canAsk {
 		answer = "pg_catalog.concat(" + answer + ", " + checkSQL + ")"
 	}
+
 	return fmt.Sprintf("(SELECT %s FROM pg_catalog.pg_stat_get_activity('%d') WHERE %s)", answer, o.holder.PID, where)
 }
 

@@ -37,6 +37,7 @@ func isRefusal(err error) bool {
 	if reasonOf(err) == reasonTimeout && !errors.As(err, &connecting) {
 		return true
 	}
+
 	if !errors.As(err, &pgErr) || len(pgErr.Code) != 5 { //nolint:mnd // the length of a SQLSTATE
 		return false
 	}

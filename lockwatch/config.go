@@ -92,6 +92,7 @@ func (c Config) withDefaults() Config {
 	if c.Logger == nil {
 		c.Logger = slog.Default()
 	}
+
 	return c
 }
 
@@ -107,6 +108,7 @@ func (c Config) validate() error {
 	if c.MaxDutyCycle > 1 {
 		problems = append(problems, fmt.Errorf("Config.MaxDutyCycle is %v, want at most 1", c.MaxDutyCycle))
 	}
+
 	names := make(map[string]bool)
 	for i, lock := range c.Locks {
 		if lock.Key.IsZero() {
@@ -117,5 +119,6 @@ func (c Config) validate() error {
 		}
 		names[lock.Name] = true
 	}
+
 	return errors.Join(problems...)
 }

@@ -12,6 +12,7 @@ func matchesAsPath(name, pattern string) bool {
 	if !strings.ContainsAny(pattern, `?[\`) {
 		return false
 	}
+
 	match := func(pattern, text string) bool {
 		matched, _ := path.Match(pattern, text) // a malformed pattern only stands for itself
 		return matched
@@ -21,6 +22,7 @@ func matchesAsPath(name, pattern string) bool {
 			return true
 		}
 	}
+
 	if application, _, _ := strings.Cut(name, "/"); len(name) >= maxApplicationName { // its end may be cut off
 		for end := range pattern {
 			if match(pattern[:end], application) {
@@ -28,5 +30,6 @@ func matchesAsPath(name, pattern string) bool {
 			}
 		}
 	}
+
 	return false
 }

@@ -24,6 +24,7 @@ func matches(text, pattern string) bool {
 	if !found || !hasStar {
 		return found && text == ""
 	}
+
 	parts := strings.Split(rest, "*")
 	last := len(parts) - 1
 	for _, part := range parts[:last] {
@@ -32,6 +33,7 @@ func matches(text, pattern string) bool {
 			return false
 		}
 	}
+
 	return strings.HasSuffix(text, parts[last])
 }
 

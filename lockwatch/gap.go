@@ -68,18 +68,21 @@ func (m *gapMeter) observe(o observation, before, verdict Verdict, beat *heartbe
 	case m.OpenGap.Cause == VerdictFree:
 		m.OpenGap.Cause = verdict
 	}
+
 	if !verdict.Leads() {
 		m.OpenGap.Length = max(0, o.began.Sub(m.OpenGap.Start))
 		if m.OpenGap.Length >= m.longest.Length {
 			m.longest = m.OpenGap
 		}
 	}
+
 	m.count(before, o.at)
 }
 
 // finish records that a poll saw a leader.
 func (m *gapMeter) finish(now time.Time, checkInterval time.Duration) {
 	const kept, closeIntervals, longestScrape = 100, 6, 5 * time.Minute
+
 	gap := m.longest
 	m.MaxHandover = checkInterval + checkInterval/10
 	m.OpenGap = Gap{}
@@ -87,6 +90,7 @@ func (m *gapMeter) finish(now time.Time, checkInterval time.Duration) {
 	if gap.Length == 0 {
 		return
 	}
+
 	handover := m.MaxHandover
 	keepLonger := closeIntervals * checkInterval
 	if gap.Length > handover {
@@ -95,6 +99,7 @@ func (m *gapMeter) finish(now time.Time, checkInterval time.Duration) {
 	} else if m.LastGap.Length > handover {
 		keepLonger = longestScrape
 	}
+
 	if gap.Length >= m.LastGap.Length || now.Sub(m.LastGapEnd) > keepLonger {
 		m.LastGap = gap
 		m.LastGapEnd = now

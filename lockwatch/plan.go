@@ -36,6 +36,7 @@ func plan(s situation, now time.Time) step {
 		due := min(rereadPolls*next.wait, rereadAfter) - next.wait*9/10 // the next poll would be too late
 		next.reads = saved >= maxSaved && (s.isInDoubt || now.Sub(s.budget.readAt) > due)
 	}
+
 	if s.hasRead { // a poll that has lost its connection reads on credit
 		next.wait = max(next.wait, s.budget.until(0, now))
 	}

@@ -87,24 +87,29 @@ func (w *Watcher) record(next *Snapshot, result pollResult, timing pollTiming, e
 		w.transitions.logBudget(w.budget)
 		w.follower.reached(endpoint{result.server.Started, result.inRecovery, result.current})
 	}
+
 	isKnown := err == nil && !result.inRecovery
 	next.Changes = w.locks.update(result, isKnown, timing)
 	if isKnown {
 		err = w.locks.checkDatabases()
 	}
+
 	before := w.backoff
 	w.backoff = before.after(err, w.cfg.PollInterval)
 	if w.backoff.delay == maxDelay && before.delay < maxDelay {
 		w.transitions.logRefusal(maxDelay)
 	}
+
 	if w.conn != nil {
 		w.conn.setQuestions(w.locks.questions(), result.backendPID)
 	}
+
 	if err != nil {
 		next.Failures = maps.Clone(next.Failures)
 		next.Failures[reasonOf(err)]++
 		return err
 	}
+
 	next.InRecovery = result.inRecovery
 	next.ServerLocks = result.locks
 	next.ReadAt = next.At
@@ -120,12 +125,15 @@ func (w *Watcher) publish(next Snapshot, took time.Duration) {
 	if next.Err == nil {
 		next.LastSuccess = next.At
 	}
+
 	if w.conn != nil && w.follower.schedule(next.Interval, w.locks.hasLostLeader()) {
 		next.followTime = w.cfg.followTimeout()
 	}
 	next.validity = staleAfter*w.cfg.PollInterval + next.lastPollTime
+
 	next.Locks = w.locks.states()
 	next.fillDeprecated(took)
+
 	w.snapshot.Store(&next)
 	if w.cfg.OnSnapshot != nil {
 		w.cfg.OnSnapshot(next)

@@ -26,12 +26,14 @@ func (c *connection) read(ctx context.Context) (*pgconn.Result, error) {
 			p.name = "read_pg_locks_" + rand.Text()
 			message += "PREPARE " + p.name + " AS " + c.statement + "; "
 		}
+
 		result, err := safesql.Query(ctx, c.PgConn, message+"EXECUTE "+p.name)
 		if !isServerError(err) || c.IsClosed() {
 			return result, err
 		}
 		p.isOff = true // the server has lost the statement, or it has to change
 	}
+
 	return safesql.Query(ctx, c.PgConn, c.settings+c.statement)
 }
 

@@ -33,6 +33,7 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 			w.disconnect()
 		}
 	}()
+
 	if w.conn == nil {
 		w.conn, err = w.connect(ctx)
 		if err != nil {
@@ -40,6 +41,7 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 		}
 		w.transitions.logWorkingConnection()
 	}
+
 	result, err := w.conn.read(ctx)
 	if err != nil && w.findRefused(ctx, err) {
 		result, err = w.conn.read(ctx)
@@ -47,10 +49,12 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 	if err != nil {
 		return pollResult{}, explainClosed(err, w.conn.Conn())
 	}
+
 	got, err = parseResult(result.Rows)
 	if err == nil && !w.conn.answeredBy(got.backendPID) {
 		w.transitions.warnPooler()
 	}
+
 	return got, err
 }
 
@@ -73,6 +77,7 @@ func reasonOf(err error) string {
 	var connecting *connectError
 	isServer := errors.As(err, &pgErr)
 	isConnecting := errors.As(err, &connecting)
+
 	switch {
 	case errors.Is(err, errInvalidResponse):
 		return reasonQuery

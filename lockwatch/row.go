@@ -105,6 +105,7 @@ func scan(values [][]byte, columns []column) error {
 	if len(values) != len(columns) {
 		return fmt.Errorf("%d columns, want %d", len(values), len(columns))
 	}
+
 	for i, column := range columns {
 		if values[i] == nil && column.nullable {
 			continue
@@ -116,6 +117,7 @@ func scan(values [][]byte, columns []column) error {
 			return fmt.Errorf("%s: %w", column.sql, err)
 		}
 	}
+
 	return nil
 }
 
@@ -141,5 +143,6 @@ func parse(text []byte, into any) (err error) {
 	default: // all numbers look like those of JSON
 		err = json.Unmarshal(text, into)
 	}
+
 	return err
 }

@@ -40,11 +40,13 @@ func (t *lockTracker) hasLostLeader() bool {
 		if lock.loss.since.IsZero() || !lock.state.Known || lock.state.Verdict.Leads() {
 			continue
 		}
+
 		overdue := lock.state.SeenAt.Sub(lock.loss.since) - lock.gaps.MaxHandover
 		if overdue > 0 && overdue <= searchFor && t.cfg.Locks[id.lock].needsLeader() {
 			return true
 		}
 	}
+
 	return false
 }
 

@@ -108,6 +108,7 @@ func (t *Term) continues(holder *Holder, server Server) bool {
 	if t.Holder.PID != holder.PID || startsKnown && !t.Holder.BackendStart.Equal(holder.BackendStart) {
 		return false
 	}
+
 	if t.Server.Started.IsZero() && !server.Started.IsZero() {
 		return startsKnown
 	}

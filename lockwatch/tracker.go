@@ -57,10 +57,12 @@ func (t *lockTracker) resume(id lockID, server Server) (resumed []Term) {
 			resumed = append(resumed, term)
 		}
 	}
+
 	t.suspended[id] = unrelated
 	if unrelated == nil {
 		delete(t.suspended, id)
 	}
+
 	return resumed
 }
 
@@ -73,6 +75,7 @@ func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (
 		}
 		return nil
 	}
+
 	t.missing = make(map[lockID]bool)
 	for i, lock := range t.cfg.Locks {
 		for _, datname := range lock.Databases {
@@ -81,6 +84,7 @@ func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (
 			}
 		}
 	}
+
 	seen := make(map[lockID]bool)
 	for _, database := range result.databases {
 		for i, lock := range t.cfg.Locks {
@@ -90,6 +94,7 @@ func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (
 			}
 			seen[id] = true
 			delete(t.missing, id)
+
 			o := database.observation(lock.Key)
 			if o.holders == 0 {
 				o.elsewhere = t.heldElsewhere(lock.Key, result)
@@ -99,9 +104,11 @@ func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (
 			o.server = result.server
 			o.serverNow = result.serverNow
 			o.queriedAt = result.serverNow.Add(-result.queryTime)
+
 			changes = append(changes, t.updateLock(id, o)...)
 		}
 	}
+
 	return append(changes, t.updateUnseen(result, seen)...)
 }
 
@@ -115,6 +122,7 @@ func (t *lockTracker) heldElsewhere(key lockkey.Key, result pollResult) (names [
 			names = append(names, d.datname)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -126,15 +134,18 @@ func (t *lockTracker) updateLock(id lockID, o observation) (changes []Term) {
 		lock = newTrackedLock(id.datname, t.cfg.Locks[id.lock], t.cfg.CheckInterval)
 		t.locks[id] = lock
 	}
+
 	if lock.previous.server.isOtherCluster(o.server) {
 		open := lock.reset()
 		if open != nil {
 			t.suspend(id, *open)
 		}
 	}
+
 	if patterns := t.cfg.Locks[id.lock].ExpectedApplicationNames; o.holder != nil && !o.sessionEnded && len(patterns) > 0 {
 		o.holder.Foreign = !isExpected(o.holder.ApplicationName, patterns)
 	}
+
 	return lock.observe(o, t.resume(id, o.server)...)
 }
 
@@ -153,6 +164,7 @@ func (t *lockTracker) updateUnseen(result pollResult, seen map[lockID]bool) (cha
 			delete(t.locks, id)
 		}
 	}
+
 	for id := range t.suspended {
 		// With AllDatabases, a poll finds every database. This one was therefore dropped, which ended its sessions.
 		if !seen[id] && !t.missing[id] && slices.Contains(t.cfg.Locks[id.lock].Databases, AllDatabases) {
@@ -161,6 +173,7 @@ func (t *lockTracker) updateUnseen(result pollResult, seen map[lockID]bool) (cha
 			}
 		}
 	}
+
 	return changes
 }
 

@@ -30,6 +30,7 @@ func New(cfg Config) (*Watcher, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("lockwatch: new watcher: %w", err)
 	}
+
 	w := &Watcher{
 		cfg: cfg, locks: newLockTracker(cfg), budget: newBudget(cfg),
 		transitions: transitionLog{logger: cfg.Logger, reason: "not polled"},
@@ -42,6 +43,7 @@ func New(cfg Config) (*Watcher, error) {
 		},
 		PollDuration: newHistogram(0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5),
 	})
+
 	return w, nil
 }
 
@@ -54,15 +56,19 @@ func (w *Watcher) Snapshot() Snapshot { return w.snapshot.Load().at(time.Now()) 
 func (w *Watcher) Run(ctx context.Context) error {
 	defer w.configs.wait()
 	defer w.disconnect()
+
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	for due := time.Now(); ; {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-timer.C:
 		}
+
 		_ = w.poll(ctx) // the error is in the log and in the snapshot
+
 		due = due.Add(w.snapshot.Load().Interval)
 		if now := time.Now(); due.Before(now) {
 			due = now
