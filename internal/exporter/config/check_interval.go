@@ -23,6 +23,7 @@ func LongestCheckInterval(path, name string) (longest time.Duration, err error) 
 		longest, err = checkIntervalFromEnvironment()
 		return cmp.Or(max(0, longest), defaultCheckInterval), err
 	}
+
 	c, err := Load(path)
 	fallback := cmp.Or(c.CheckInterval, defaultCheckInterval)
 	for _, target := range c.Targets {
@@ -32,6 +33,7 @@ func LongestCheckInterval(path, name string) (longest time.Duration, err error) 
 			}
 		}
 	}
+
 	return cmp.Or(longest, fallback), err
 }
 
@@ -40,6 +42,7 @@ func LockNames(path string) (names []string, err error) {
 	if path == "" {
 		return nil, nil
 	}
+
 	c, err := Load(path)
 	for _, target := range c.Targets {
 		for _, lock := range target.Locks {
@@ -47,6 +50,7 @@ func LockNames(path string) (names []string, err error) {
 			names = append(names, label)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names), err
 }

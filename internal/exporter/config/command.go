@@ -52,15 +52,18 @@ func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 	if s.PasswordCommand.Args == nil {
 		return s.ConnConfig
 	}
+
 	var password string
 	var commandErr error
 	var expires time.Time
 	var isRefused atomic.Bool
+
 	return func() (*pgx.ConnConfig, error) {
 		config, err := s.ConnConfig()
 		if err != nil {
 			return nil, err
 		}
+
 		if isRefused.Load() || !time.Now().Before(expires) {
 			isRefused.Store(false)
 			password, commandErr = s.PasswordCommand.run(ctx)
@@ -69,6 +72,7 @@ func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 				expires = time.Now().Add(commandRetry)
 			}
 		}
+
 		config.Password = password
 		onError := config.OnPgError
 		config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
@@ -77,6 +81,7 @@ func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 			}
 			return onError(conn, err)
 		}
+
 		return config, commandErr
 	}
 }
@@ -86,12 +91,14 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 	timeout := fmt.Errorf("killed after %v", commandTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, timeout)
 	defer cancel()
+
 	var stdout, stderr limitedBuffer
 	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
 	cmd.WaitDelay = time.Second // for processes that the command has started
 	killGroup(cmd)
+
 	err = cmd.Run()
 	switch {
 	case ctx.Err() != nil:
@@ -101,6 +108,7 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 	case errors.Is(err, exec.ErrWaitDelay): // the command has succeeded, but left a process that keeps its output open
 		err = nil
 	}
+
 	if err == nil {
 		password, err = input.Text(stdout.buffer.Bytes())
 	}
@@ -108,6 +116,7 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 	if err == nil && password == "" {
 		err = errors.New("the command printed no password")
 	}
+
 	if err != nil {
 		err = fmt.Errorf("%s: %w", c.Origin, err)
 		const most = 500
@@ -116,6 +125,7 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 		}
 		return "", err
 	}
+
 	return password, nil
 }
 

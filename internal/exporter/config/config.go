@@ -50,20 +50,24 @@ func Load(path string) (Config, error) {
 		if err != nil {
 			return Config{}, err
 		}
+
 		lock, err := lockFromEnvironment()
 		if err != nil {
 			return Config{}, err
 		}
+
 		return Config{
 			Targets: []Target{{Name: DefaultTarget, Source: source, Locks: []lockwatch.Lock{lock}}},
 			Origin:  source.Origin, IgnoredVariables: ignoredVariables([]string{source.Origin}),
 			Warnings: keyWarnings(keyVariable, input.Variable(keyVariable)),
 		}, nil
 	}
+
 	content, err := input.ReadFile(path, input.MaxFile)
 	if err != nil {
 		return Config{}, fmt.Errorf("--config.file: %w", err)
 	}
+
 	c, err := parse(path, content)
 	c.Origin = path
 	return c, err
@@ -82,12 +86,14 @@ func lockFromEnvironment() (lockwatch.Lock, error) {
 		return lock, fmt.Errorf("%s: %w (to watch several elections, list them in a file, see --config.file)",
 			electionVariable, err)
 	}
+
 	if text := input.Variable(keyVariable); text != "" {
 		lock.Key, err = lockkey.Parse(text)
 		if err != nil {
 			return lock, fmt.Errorf("%s: %w", keyVariable, err)
 		}
 	}
+
 	lock.CheckInterval, err = checkIntervalFromEnvironment()
 	return lock, err
 }
@@ -105,6 +111,7 @@ func lockOf(election string) (lockwatch.Lock, error) {
 func parse(path, content string) (Config, error) {
 	d := &decoder{path: path}
 	var c Config
+
 	documents, err := parseYAML(content)
 	switch {
 	case err != nil:
@@ -116,6 +123,7 @@ func parse(path, content string) (Config, error) {
 		d.problem(documents[1], "want one YAML document, but a second one starts here")
 		return c, d.err()
 	}
+
 	root := documents[0].Content[0]
 	d.mapping(root, "", map[string]func(*yaml.Node, string){
 		"check_interval": func(n *yaml.Node, at string) { c.CheckInterval = d.duration(n, at) },
@@ -126,9 +134,11 @@ func parse(path, content string) (Config, error) {
 			d.sequence(n, at, func(n *yaml.Node, at string) { c.Targets = append(c.Targets, d.target(n, at, names)) })
 		},
 	})
+
 	if len(c.Targets) == 0 && d.err() == nil {
 		d.problem(root, "targets: want at least one")
 	}
+
 	c.Warnings = d.warnings
 	c.IgnoredVariables = ignoredVariables(d.used,
 		electionVariable, keyVariable, intervalVariable, passwordFileVariable, commandVariable)
@@ -140,6 +150,7 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 	t := Target{Labels: make(map[string]string)}
 	sources := 0
 	before := len(d.problems)
+
 	d.mapping(n, at, map[string]func(*yaml.Node, string){
 		"name": func(n *yaml.Node, at string) { t.Name = d.uniqueName(n, at, names, "target") },
 		"dsn": func(n *yaml.Node, at string) {
@@ -166,9 +177,11 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 			d.sequence(n, at, func(n *yaml.Node, at string) { t.Locks = append(t.Locks, d.lock(n, at, names)) })
 		},
 	})
+
 	if t.Name == "" {
 		d.problem(n, "%s.name is missing", at)
 	}
+
 	switch sources {
 	case 0:
 		d.problem(n, "%s: dsn or dsn_file is missing", at)
@@ -183,13 +196,16 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 	default:
 		d.problem(n, "%s: set dsn or dsn_file, not both", at)
 	}
+
 	isNamed := func(l lockwatch.Lock) bool { return strings.HasPrefix(l.Name, DefaultLock+"/") }
 	if t.Labels["election"] != "" && slices.ContainsFunc(t.Locks, isNamed) {
 		d.problem(n, "%s.labels.election: the named election of this target already uses this label", at)
 	}
+
 	if len(t.Locks) == 0 {
 		t.Locks = []lockwatch.Lock{defaultLock()}
 	}
+
 	return t
 }
 
@@ -226,6 +242,7 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 	var election *lockwatch.Lock
 	hasName := false
 	hasKey := false
+
 	d.mapping(n, at, map[string]func(*yaml.Node, string){
 		"name": func(n *yaml.Node, at string) {
 			l.Name = d.uniqueName(n, at, names, "lock of the target")
@@ -259,6 +276,7 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		"databases":                  func(n *yaml.Node, at string) { l.Databases = d.settings(n, at) },
 		"expected_application_names": func(n *yaml.Node, at string) { l.ExpectedApplicationNames = d.settings(n, at) },
 	})
+
 	if election != nil {
 		if l.Name != "" {
 			d.problem(n, "%s: set election or name, not both", at)
@@ -267,6 +285,7 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		l.Key = cmp.Or(l.Key, election.Key)
 		return l
 	}
+
 	switch {
 	case l.Name == "" && !hasKey:
 		d.problem(n, `%s: set election ("" is the default one), or key`, at)
@@ -281,6 +300,7 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 	case !hasKey:
 		d.problem(n, "%s.key is missing", at)
 	}
+
 	return l
 }
 

@@ -60,6 +60,7 @@ func (d *decoder) mapping(n *yaml.Node, at string, keys map[string]func(*yaml.No
 		if strings.HasPrefix(at, "x-") { // a place for anchors, as in Docker Compose
 			return
 		}
+
 		read, known := keys[key.Value]
 		if !known {
 			var names []string
@@ -70,6 +71,7 @@ func (d *decoder) mapping(n *yaml.Node, at string, keys map[string]func(*yaml.No
 			d.problem(key, "%s: unknown key, want one of %s", at, strings.Join(names, ", "))
 			return
 		}
+
 		read(value, at)
 	})
 }
@@ -110,6 +112,7 @@ func (d *decoder) scalar(n *yaml.Node, at string) string {
 		d.problem(n, "%s: want a single value", at)
 		return ""
 	}
+
 	return variable.ReplaceAllStringFunc(n.Value, func(reference string) string {
 		name := variable.FindStringSubmatch(reference)[1]
 		value, set := input.Verbatim(name)
@@ -117,11 +120,13 @@ func (d *decoder) scalar(n *yaml.Node, at string) string {
 		if !set {
 			d.problem(n, "%s: the environment variable %s is not set", at, name)
 		}
+
 		d.inserted += len(value)
 		if d.inserted > maxExpanded {
 			d.problem(n, "%s: with its variables replaced, the file exceeds the limit of %d MiB", at, maxExpanded>>20)
 			return ""
 		}
+
 		return value
 	})
 }

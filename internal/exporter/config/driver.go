@@ -24,6 +24,7 @@ func (p *parsed) warnOfDriver() {
 			p.warn("%s is set twice: the last value applies", w.key)
 		}
 	}
+
 	// The exporter decides itself how it sends statements.
 	for _, key := range []string{"default_query_exec_mode", "description_cache_capacity", "statement_cache_capacity"} {
 		if values[key] != "" {
@@ -36,6 +37,7 @@ func (p *parsed) warnOfDriver() {
 	if p.config.KerberosSpn != "" {
 		p.ignored = append(p.ignored, "krbspn")
 	}
+
 	p.warnOfTLS()
 }
 
@@ -52,6 +54,7 @@ func (p *parsed) warnOfTLS() {
 		}
 		return
 	}
+
 	if !slices.Contains([]string{"", "postgres", "direct"}, p.config.SSLNegotiation) {
 		p.warn("sslnegotiation has no effect: want postgres or direct")
 	}

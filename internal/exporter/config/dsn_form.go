@@ -40,12 +40,14 @@ func rejectAmbiguous(dsn string) error {
 	if len(dsn) > maxDSN {
 		return fmt.Errorf("the connection string is longer than the limit of %d KiB", maxDSN>>10)
 	}
+
 	if isURL(dsn) {
 		if strings.ContainsAny(dsn[strings.LastIndex(dsn, "@")+1:], "\r\n") {
 			return malformed("want a URL in one line, and nothing after it")
 		}
 		return nil
 	}
+
 	switch beforeValue, _, _ := strings.Cut(dsn, "="); {
 	case strings.IndexAny(dsn, "\"'`“”‘’<") == 0:
 		return malformed("remove the quotes or brackets around it")
@@ -58,15 +60,18 @@ func rejectAmbiguous(dsn string) error {
 	case strings.ContainsAny(beforeValue, "/@?:"):
 		return malformed("the scheme is missing or wrong: want postgres://… or host=… dbname=…")
 	}
+
 	if slices.ContainsFunc(keyword.FindAllString(dsn, -1), swallowed.MatchString) {
 		return malformed("a key has no value: remove it, or write ''")
 	}
+
 	keys := writtenKeys(dsn)
 	if slices.ContainsFunc(keys, property.MatchString) && !slices.ContainsFunc(keys, func(key string) bool {
 		return key == "host" || key == "dbname" || key == "service"
 	}) {
 		return malformed("it has the settings of another program: want postgres://… or host=… dbname=…")
 	}
+
 	return nil
 }
 
@@ -76,6 +81,7 @@ func (p *parsed) dropCommas(dsn string) string {
 	if isURL(dsn) {
 		return dsn
 	}
+
 	var changed []string
 	commas := make(map[string]int)
 	without := keyword.ReplaceAllStringFunc(dsn, func(text string) string {
@@ -84,17 +90,21 @@ func (p *parsed) dropCommas(dsn string) string {
 		if key != "host" && key != "port" {
 			return text
 		}
+
 		value, hasComma := strings.CutSuffix(unescape(found[2]+found[3]), ",")
 		commas[key] = strings.Count(value, ",")
 		if !hasComma {
 			return text
 		}
+
 		changed = append(changed, key)
 		return key + "='" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value) + "'"
 	})
+
 	if !slices.Contains(changed, "host") || commas["port"] > 0 && commas["port"] != commas["host"] {
 		return dsn
 	}
+
 	p.warn("ignoring the comma after %s: put only spaces between the keys", strings.Join(changed, " and "))
 	return without
 }

@@ -56,6 +56,7 @@ func (c Config) Only(election string, isFile bool) (Config, error) {
 	} else if election == DefaultLock {
 		wanted = defaultLock()
 	}
+
 	var kept []Target
 	var names []string
 	for _, t := range c.Targets {
@@ -64,11 +65,13 @@ func (c Config) Only(election string, isFile bool) (Config, error) {
 		if key == election {
 			key = wanted.Key.String()
 		}
+
 		t.Locks = slices.DeleteFunc(slices.Clone(all), func(l lockwatch.Lock) bool { return l.Key.String() != key })
 		if len(t.Locks) == 0 && !isFile && errName == nil {
 			wanted.CheckInterval = all[0].CheckInterval
 			t.Locks = []lockwatch.Lock{wanted}
 		}
+
 		if len(t.Locks) > 0 {
 			kept = append(kept, t)
 		}
@@ -76,10 +79,12 @@ func (c Config) Only(election string, isFile bool) (Config, error) {
 			names = append(names, strings.TrimPrefix(lock.Name, namedPrefix))
 		}
 	}
+
 	c.Targets = kept
 	if len(kept) > 0 {
 		return c, nil
 	}
+
 	if isFile {
 		slices.Sort(names)
 		errName = errors.New(c.Origin + " has only " + strings.Join(slices.Compact(names), ", "))

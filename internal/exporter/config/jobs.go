@@ -24,6 +24,7 @@ func (d *decoder) jobs(n *yaml.Node, at string) (j Jobs) {
 		}
 		return j
 	}
+
 	d.mapping(n, at, map[string]func(*yaml.Node, string){
 		"database": func(n *yaml.Node, at string) { j.Database = d.required(n, at) },
 		"schema":   func(n *yaml.Node, at string) { j.Schema = d.required(n, at) },
@@ -37,6 +38,7 @@ func (t Target) JobsDatabase() string {
 	if t.Jobs.Database != "" {
 		return t.Jobs.Database
 	}
+
 	var named []string
 	for _, lock := range t.Locks {
 		if len(lock.Databases) == 0 {
@@ -44,6 +46,7 @@ func (t Target) JobsDatabase() string {
 		}
 		named = append(named, lock.Databases...)
 	}
+
 	named = slices.Compact(named)
 	if len(named) != 1 || named[0] == lockwatch.AllDatabases {
 		return ""

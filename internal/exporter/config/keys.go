@@ -85,6 +85,7 @@ func ruleFor(key string) keyRule {
 			return rule
 		}
 	}
+
 	switch isExtensionSetting := strings.Contains(key, "."); {
 	case !settingName.MatchString(key):
 	case isSetting(key) || isExtensionSetting:
@@ -92,6 +93,7 @@ func ruleFor(key string) keyRule {
 	case strings.HasPrefix(key, "pool"):
 		return keyRule{effect: warned}
 	}
+
 	return keyRule{}
 }
 
@@ -102,6 +104,7 @@ func (p *parsed) applyRules(written []string) (err error) {
 	for i, key := range slices.Backward(written) {
 		position[key] = i + 1
 	}
+
 	params := p.config.RuntimeParams
 	toSend := make(map[string]string)
 	password := slices.IndexFunc(written, isPassword)
@@ -114,6 +117,7 @@ func (p *parsed) applyRules(written []string) (err error) {
 		} else if key == "timezone" && position[key] == 0 && params[key] == input.Variable("PGTZ") {
 			name = "PGTZ"
 		}
+
 		switch rule := ruleFor(key); rule.effect {
 		case sent:
 			toSend[key] = params[key]
@@ -136,10 +140,12 @@ func (p *parsed) applyRules(written []string) (err error) {
 			return err
 		}
 	}
+
 	options, removed := withoutSettings(toSend["options"])
 	p.settings = slices.DeleteFunc(slices.Compact(append(p.settings, removed...)), func(name string) bool {
 		return strings.EqualFold(name, "role") // has a warning of its own
 	})
+
 	toSend["options"] = options
 	toSend["application_name"] = cmp.Or(toSend["application_name"], toSend["fallback_application_name"])
 	maps.DeleteFunc(toSend, func(key, value string) bool { return key == "fallback_application_name" || value == "" })

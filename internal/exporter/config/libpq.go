@@ -35,6 +35,7 @@ func (p *parsed) applyVariables() (err error) {
 		name := variableOf(key)
 		value := input.Variable(name)
 		_, overridden := p.config.RuntimeParams[key]
+
 		switch {
 		case value == "", overridden, key == "requiressl" && !slices.ContainsFunc(all, isUnencrypted):
 		case key == "hostaddr":
@@ -52,6 +53,7 @@ func (p *parsed) applyVariables() (err error) {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -86,6 +88,7 @@ func useAddress(config *pgx.ConnConfig, value string) error {
 	if address == nil {
 		return errors.New("PGHOSTADDR: want one IP address")
 	}
+
 	conflict := errors.New("PGHOSTADDR is not the address of the host: unset it, or set host")
 	isAddress := func(text string) bool { return address.Equal(net.ParseIP(text)) }
 	own := input.Variable("PGHOST")
@@ -94,6 +97,7 @@ func useAddress(config *pgx.ConnConfig, value string) error {
 			return conflict
 		}
 	}
+
 	lookup := config.LookupFunc
 	config.LookupFunc = func(ctx context.Context, host string) ([]string, error) {
 		if host != own {
@@ -105,6 +109,7 @@ func useAddress(config *pgx.ConnConfig, value string) error {
 		}
 		return []string{value}, nil
 	}
+
 	return nil
 }
 

@@ -18,14 +18,17 @@ func CheckPrometheusFile(path string) error {
 	if !input.CanReread(path) {
 		return nil
 	}
+
 	text, err := input.ReadFile(path, input.MaxFile)
 	if err != nil {
 		return errors.Unwrap(err) // the caller names the file
 	}
+
 	documents, err := parseYAML(text)
 	if len(documents) == 0 { // the libraries read only the first one
 		return err
 	}
+
 	return checkNamedFiles(documents[0], "", filepath.Dir(path))
 }
 
@@ -38,6 +41,7 @@ func checkNamedFiles(n *yaml.Node, key, folder string) error {
 		}
 		return input.CheckFile(filepath.Join(folder, n.Value))
 	}
+
 	for i, child := range n.Content {
 		if n.Kind == yaml.MappingNode && i%2 == 0 {
 			key = child.Value
@@ -45,6 +49,7 @@ func checkNamedFiles(n *yaml.Node, key, folder string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node, at string)) {
 	owners := make(map[string]int) // for each key, the number of the first mapping that has it
 	mappings := 0
+
 	var visit func(n *yaml.Node)
 	visit = func(n *yaml.Node) {
 		n = resolve(n)
@@ -20,12 +21,14 @@ func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node,
 			d.problem(n, "%s: want a mapping", orFile(at))
 			return
 		}
+
 		mappings++
 		var merged []*yaml.Node
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			key := resolve(n.Content[i])
 			value := resolve(n.Content[i+1])
 			keyPath := strings.TrimPrefix(at+"."+shownKey(n, key, value), ".")
+
 			switch {
 			case key.Tag == "!!merge" && merged != nil: // libraries disagree on which one wins
 				d.problem(key, "%s is set twice: write <<: [*first, *second]", keyPath)
@@ -40,10 +43,12 @@ func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node,
 				f(key, value, keyPath)
 			}
 		}
+
 		for _, other := range merged {
 			visit(other)
 		}
 	}
+
 	visit(n)
 }
 

@@ -16,6 +16,7 @@ import (
 func (s Source) applyPassword(p *parsed) error {
 	const overrides = "%s overrides another password, from the connection string or from libpq's variables and files"
 	other := p.config.Password
+
 	switch {
 	case s.PasswordCommand.Args != nil && s.PasswordFile.Path != "":
 		return fmt.Errorf("%s: set a password file or a command, not both", s.PasswordCommand.Origin)
@@ -35,6 +36,7 @@ func (s Source) applyPassword(p *parsed) error {
 		if err != nil {
 			return err
 		}
+
 		// Other white space can be a part of the password.
 		p.config.Password = strings.TrimSuffix(strings.TrimSuffix(content, "\n"), "\r")
 		if p.config.Password == "" {
@@ -48,9 +50,11 @@ func (s Source) applyPassword(p *parsed) error {
 			p.lackPassword(whyNoPassword(file))
 		}
 	}
+
 	if input.Clean(p.config.Password) != p.config.Password {
 		p.warn("the quotes or the white space around the password count as a part of it")
 	}
+
 	return nil
 }
 

@@ -23,6 +23,7 @@ func (p *parsed) applyRole() {
 	if role == "" {
 		return
 	}
+
 	p.warn("role applies only if it adds pg_read_all_stats, and not behind a pooler: grant the rights to the login")
 	p.config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		_, err := safesql.Query(ctx, conn, fmt.Sprintf(roleSQL, role, conn.PID()))
@@ -40,10 +41,12 @@ func roleOf(params map[string]string) (role string) {
 			role = unescape(value)
 		}
 	}
+
 	for key, value := range params {
 		if strings.EqualFold(key, "role") {
 			role = value
 		}
 	}
+
 	return role
 }

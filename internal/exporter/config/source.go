@@ -46,6 +46,7 @@ func FromEnvironment() (Source, error) {
 	if command := commandFromEnvironment(); command != "" {
 		s.PasswordCommand = Command{commandVariable, []string{"sh", "-c", command}}
 	}
+
 	switch {
 	case input.Variable(dsnVariable) != "":
 		s.Origin = dsnVariable
@@ -64,6 +65,7 @@ func FromEnvironment() (Source, error) {
 			"set %s, %s, %s, or libpq's PGHOST, PGDATABASE and PGUSER, or --config.file",
 			dsnVariable, dsnFileVariable, fallbackVariable)
 	}
+
 	_, err := s.ConnConfig()
 	return s, err
 }
@@ -125,16 +127,20 @@ func (s Source) parse() (p parsed, err error) {
 			return parsed{}, fmt.Errorf("%s: the file is empty", s.Origin)
 		}
 	}
+
 	if dsn != "" && cleanDSN(dsn) == "" {
 		return parsed{}, fmt.Errorf("%s: the connection string is empty", s.Origin)
 	}
+
 	p, err = parseDSN(cleanDSN(dsn))
 	if err != nil {
 		return parsed{}, fmt.Errorf("%s: %w", s.Origin, err)
 	}
+
 	if err := s.applyPassword(&p); err != nil {
 		return parsed{}, err
 	}
+
 	return p, nil
 }
 
@@ -146,12 +152,14 @@ func (s Source) withoutLineNumbers(path string) Source {
 		s.Origin = path + ": dsn_file"
 		s.DSNFile.Origin = s.Origin
 	}
+
 	if s.PasswordFile.Path != "" {
 		s.PasswordFile.Origin = path + ": password_file"
 	}
 	if s.PasswordCommand.Args != nil {
 		s.PasswordCommand.Origin = path + ": password_command"
 	}
+
 	return s
 }
 

@@ -33,6 +33,7 @@ func parseYAML(text string) (documents []*yaml.Node, err error) {
 	if count > maxSeparators {
 		return nil, fmt.Errorf("the file exceeds the limit of %d separators, such as commas and colons", maxSeparators)
 	}
+
 	for stream := yaml.NewDecoder(strings.NewReader(text)); len(documents) < 2; {
 		var document yaml.Node
 		if err := stream.Decode(&document); errors.Is(err, io.EOF) {
@@ -40,6 +41,7 @@ func parseYAML(text string) (documents []*yaml.Node, err error) {
 		} else if err != nil {
 			return documents, explainYAMLError(err, text)
 		}
+
 		if err := new(expansion).add(&document, 0); err != nil {
 			return documents, err
 		}
@@ -47,6 +49,7 @@ func parseYAML(text string) (documents []*yaml.Node, err error) {
 			documents = append(documents, &document)
 		}
 	}
+
 	return documents, nil
 }
 
@@ -60,6 +63,7 @@ func (e *expansion) add(n *yaml.Node, depth int) error {
 	n = resolve(n)
 	e.values++
 	e.bytes += len(n.Value)
+
 	switch {
 	case depth > maxDepth:
 		return fmt.Errorf("line %d: nested deeper than the limit of %d levels, or an alias contains itself", n.Line, maxDepth)
@@ -67,11 +71,13 @@ func (e *expansion) add(n *yaml.Node, depth int) error {
 		return fmt.Errorf("with its aliases expanded, the file exceeds the limit of %d values or %d MiB",
 			maxValues, maxExpanded>>20)
 	}
+
 	for _, child := range n.Content {
 		if err := e.add(child, depth+1); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -79,6 +85,7 @@ func (e *expansion) add(n *yaml.Node, depth int) error {
 func explainYAMLError(err error, text string) error {
 	var near, number int
 	_, _ = fmt.Sscanf(err.Error(), "yaml: line %d:", &near) // the mistake is in this line or after it
+
 	for line := range strings.Lines(text) {
 		number++
 		rest := strings.TrimLeft(line, " -")
@@ -94,6 +101,7 @@ func explainYAMLError(err error, text string) error {
 			return fmt.Errorf("line %d: invalid YAML: the line is indented with a tab: use spaces", number)
 		}
 	}
+
 	for _, cause := range []struct{ phrases, text string }{
 		{"exceeded max depth", fmt.Sprintf("nested deeper than the limit of %d levels", maxDepth)},
 		{"unknown anchor|alphabetic or numeric", "an alias has no anchor: quote a value that starts with * or &"},
@@ -109,6 +117,7 @@ func explainYAMLError(err error, text string) error {
 			return fmt.Errorf("%w: %s", RedactYAMLError(err), cause.text)
 		}
 	}
+
 	return RedactYAMLError(err)
 }
 

@@ -37,19 +37,23 @@ func NewChangePrinter(w io.Writer, format string) *ChangePrinter {
 func (c *ChangePrinter) Print(at time.Time, target string, locks []status.Lock) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	at = at.UTC()
 	changed, removed := c.changes.Update(target, locks)
+
 	for _, lock := range changed {
 		lock.At = &at
 		if err := c.print(at, lock, lock.String()); err != nil {
 			return err
 		}
 	}
+
 	for _, r := range removed {
 		if err := c.print(at, removedLock{target, r.Datname, r.Lock, true, at}, r.String()); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

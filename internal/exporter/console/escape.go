@@ -74,5 +74,6 @@ func escape(s string) string {
 		}
 		s = s[size:]
 	}
+
 	return out.String()
 }

@@ -50,6 +50,7 @@ func PrintJobs(w io.Writer, format string, jobs []jobtable.Job, electionName fun
 		}
 		return nil
 	}
+
 	// The details would break the columns, so they join the rows afterwards.
 	var rows strings.Builder
 	table := tabwriter.NewWriter(&rows, 0, 0, 2, ' ', 0)
@@ -59,11 +60,13 @@ func PrintJobs(w io.Writer, format string, jobs []jobtable.Job, electionName fun
 		details = append(details, printJob(table, j, electionName(j.Election)))
 	}
 	_ = table.Flush() // a Builder does not fail
+
 	var text strings.Builder
 	for row := range strings.Lines(rows.String()) {
 		text.WriteString(row + details[0])
 		details = details[1:]
 	}
+
 	_, err := io.WriteString(w, text.String())
 	return err
 }
@@ -72,6 +75,7 @@ func PrintJobs(w io.Writer, format string, jobs []jobtable.Job, electionName fun
 func printJob(table io.Writer, j jobtable.Job, election string) string {
 	const longestName = 40 // one name must not widen all rows
 	var details strings.Builder
+
 	name := j.Name
 	state := string(j.State)
 	if letters := []rune(name); len(letters) > longestName {
@@ -81,6 +85,7 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	if j.IsRunning && j.State != jobtable.Running {
 		state += ", running"
 	}
+
 	switch {
 	case j.State == jobtable.Paused:
 		Printf(&details, "  paused until %s\n", Time(j.PausedUntil))
@@ -90,6 +95,7 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	if j.Error != "" || !j.ErrorAt.IsZero() {
 		Printf(&details, "  last error at %s: %s\n", Time(j.ErrorAt), j.Error)
 	}
+
 	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%v\n",
 		name, election, state, Time(j.LastSuccess), Time(j.NextDue), cmp.Or(j.Replica, "-"), j.Failures, j.Missed)
 	return details.String()

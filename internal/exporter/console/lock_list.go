@@ -26,6 +26,7 @@ func PrintLockList(w io.Writer, format string, servers []locklist.Server) error 
 		}
 		return nil
 	}
+
 	out := bufio.NewWriter(w) // Flush returns any error
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprint(table, "TARGET\tDATNAME\tKEY\tMODE\tKIND\tWATCHED\t", holderColumns)
@@ -36,11 +37,13 @@ func PrintLockList(w io.Writer, format string, servers []locklist.Server) error 
 		}
 	}
 	_ = table.Flush()
+
 	for _, server := range servers {
 		if server.Omitted > 0 {
 			Printf(out, "Left out: %v more on target %s.\n", server.Omitted, server.Targets[0])
 		}
 	}
+
 	var ofNewKeys, ofWatchedKeys []locklist.Lock
 	for _, l := range unwatched(servers, locklist.Other) {
 		if l.KeyIsWatched {
@@ -49,12 +52,15 @@ func PrintLockList(w io.Writer, format string, servers []locklist.Server) error 
 			ofNewKeys = append(ofNewKeys, l)
 		}
 	}
+
 	printSettings(out, ofNewKeys)
 	printMissingDatabases(out, ofWatchedKeys)
+
 	if len(unwatched(servers, locklist.Library)) > 0 {
 		fmt.Fprint(out, "\nTo watch a lock of the kind library, name its database in the connection string. If its "+
 			"replicas set\nElection or Key, set LEADER_EXPORTER_ELECTION or LEADER_EXPORTER_KEY to the same.\n")
 	}
+
 	return out.Flush()
 }
 
@@ -94,9 +100,11 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 	if len(locks) == 0 {
 		return
 	}
+
 	fmt.Fprint(w, "\nIf your leader keeps its lock between runs, watch it with these variables, or with this line in a "+
 		"target\nof the configuration file. With none, a leader that hangs still counts as leading. If yours sends a\n"+
 		"statement regularly on the connection that has the lock, put in that interval instead, such as 10s.\n")
+
 	keys := byKey(locks)
 	for _, same := range keys[:min(len(keys), maxSettings)] {
 		key := same[0].Key
@@ -107,11 +115,13 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 		} else if same[0].Elsewhere {
 			condition = " (for the variables, also name that database in the connection string)"
 		}
+
 		Printf(w, "\nFor %s in database %s%s:\n", key, strings.Join(datnames, ", "), condition)
 		Printf(w, "  export LEADER_EXPORTER_KEY=%s LEADER_EXPORTER_CHECK_INTERVAL=none\n", key)
 		Printf(w, "  locks: [{key: \"%s\", check_interval: none, databases: [\"%s\"]}]\n", key,
 			strings.Join(datnames, `", "`))
 	}
+
 	if len(keys) > maxSettings {
 		fmt.Fprint(w, "\nFor another lock of the table, put in its key and its database.\n")
 	}
@@ -138,11 +148,13 @@ func databasesOf(locks []locklist.Lock) (datnames []string) {
 	}
 	slices.Sort(datnames)
 	datnames = slices.Compact(datnames)
+
 	for i, datname := range datnames {
 		if !plainName.MatchString(datname) {
 			datnames[i] = "YOUR-DATABASE"
 		}
 	}
+
 	return datnames
 }
 

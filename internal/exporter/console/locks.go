@@ -23,11 +23,13 @@ func PrintLocks(w io.Writer, format string, locks []status.Lock) error {
 		}
 		return nil
 	}
+
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprint(table, "TARGET\tDATNAME\tLOCK\tKEY\tVERDICT\t", holderColumns)
 	for _, lock := range locks {
 		printLock(table, lock)
 	}
+
 	return table.Flush()
 }
 
@@ -54,6 +56,7 @@ func printHolder(table io.Writer, holder status.Holder, waiters *int) {
 	if holder.HeartbeatAgeSeconds != nil {
 		age = time.Duration(*holder.HeartbeatAgeSeconds * float64(time.Second)).Round(time.Millisecond).String()
 	}
+
 	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", pid(holder.PID),
 		orDash(holder.ApplicationName), orDash(holder.Usename), orDash(holder.ClientAddr), start, age, orDash(waiters))
 }

@@ -19,6 +19,7 @@ func (t *longTable) add(format string, args ...any) {
 	var row strings.Builder
 	Printf(&row, format, args...)
 	t.rows = append(t.rows, row.String())
+
 	cells := strings.Split(row.String(), "\t")
 	for i, cell := range cells[:len(cells)-1] {
 		if i == len(t.widths) {
@@ -40,5 +41,6 @@ func (t *longTable) print(w io.Writer) error {
 		}
 		_, _ = out.WriteString(row)
 	}
+
 	return out.Flush()
 }

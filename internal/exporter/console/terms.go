@@ -30,6 +30,7 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) (pr
 	encoder := json.NewEncoder(Writer{w})
 	table := &longTable{}
 	withGaps := gapPrinter{table: table, query: q, read: read, newest: make(map[lockName]status.Term)}
+
 	switch {
 	case format == "json":
 	case q.Gaps:
@@ -37,6 +38,7 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) (pr
 	default:
 		table.add("START\tEND\tLASTED\tTARGET\tDATNAME\tLOCK\tPID\tAPPLICATION\tUSER\tCLIENT\n")
 	}
+
 	left := cmp.Or(q.Limit, math.MaxInt)
 	for more := true; more; more = q.Cursor != "" && left > 0 {
 		q.Limit = min(left, status.MaxTerms)
@@ -44,6 +46,7 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) (pr
 		if err != nil {
 			return printed, err
 		}
+
 		for _, term := range page.Terms {
 			switch {
 			case format != "json" && q.Gaps:
@@ -62,10 +65,12 @@ func PrintTerms(w io.Writer, format string, q history.Query, read ReadTerms) (pr
 				return printed, fmt.Errorf("write output: %w", err)
 			}
 		}
+
 		printed = Printed{Terms: printed.Terms + len(page.Terms), IsCut: page.Next != ""}
 		left -= len(page.Terms)
 		q.Cursor = page.Next
 	}
+
 	if err := table.print(w); err != nil {
 		return printed, fmt.Errorf("write output: %w", err)
 	}
@@ -83,6 +88,7 @@ func printTerm(table *longTable, t status.Term) {
 		end = t.End.UTC().Format(termLayout)
 		lasted = t.End.Sub(t.Start)
 	}
+
 	table.add("%s\t%s\t%v\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n",
 		t.Start.UTC().Format(termLayout), end, lasted.Round(time.Millisecond), t.Target, t.Datname, t.Lock, pid(t.PID),
 		orDash(t.ApplicationName), orDash(t.Usename), orDash(t.ClientAddr))

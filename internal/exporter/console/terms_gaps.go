@@ -25,15 +25,18 @@ func judge(t status.Term) judgedTerm {
 	kind, gaps := t.Judge()
 	length, isExact := t.Length()
 	judged := judgedTerm{Term: t, Gaps: []measuredGap{}, State: "unknown", Seconds: length.Seconds(), AtLeast: !isExact}
+
 	switch kind {
 	case status.Led:
 		judged.State = "led"
 	case status.Gap:
 		judged.State = "did not lead"
 	}
+
 	for _, gap := range gaps {
 		judged.Gaps = append(judged.Gaps, measuredGap{gap, gap.End.Sub(gap.Start).Seconds()})
 	}
+
 	return judged
 }
 
@@ -56,6 +59,7 @@ type lockName struct{ target, datname, lock string }
 func (p gapPrinter) isNewest(t status.Term) (bool, error) {
 	name := lockName{t.Target, t.Datname, t.Lock}
 	newest, isKnown := p.newest[name]
+
 	if !isKnown {
 		newest = t
 		if !t.Ongoing {
@@ -69,6 +73,7 @@ func (p gapPrinter) isNewest(t status.Term) (bool, error) {
 		}
 		p.newest[name] = newest
 	}
+
 	return !newest.Start.After(t.Start), nil
 }
 
@@ -78,7 +83,9 @@ func (p gapPrinter) print(t judgedTerm) error {
 	if err != nil {
 		return err
 	}
+
 	p.printTerm(t)
+
 	seen := t.LastSeen // up to when the record says what happened
 	if t.End != nil {
 		seen = *t.End
@@ -94,14 +101,17 @@ func (p gapPrinter) print(t judgedTerm) error {
 				end = "unknown"
 			}
 		}
+
 		p.printGap(t.Term, gap.Gap, end, atLeast)
 		if gap.End.After(seen) {
 			seen = gap.End
 		}
 	}
+
 	if isNewest && time.Since(seen) > longestLag {
 		p.printGap(t.Term, history.Gap{Start: seen, End: time.Now(), Cause: history.Unknown}, "now", "")
 	}
+
 	return nil
 }
 
@@ -109,6 +119,7 @@ func (p gapPrinter) printTerm(t judgedTerm) {
 	length, _ := t.Length()
 	end := "unknown"
 	lasted := length.Round(time.Millisecond).String()
+
 	switch {
 	case t.Ongoing && time.Since(t.LastSeen) > longestLag: // the exporter has lost its server
 		t.AtLeast = true
@@ -120,6 +131,7 @@ func (p gapPrinter) printTerm(t judgedTerm) {
 	if t.AtLeast {
 		lasted = "at least " + lasted
 	}
+
 	p.table.add("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n", formatTime(t.Start), end, lasted, t.State,
 		t.Target, t.Datname, t.Lock, pid(t.PID), orDash(t.ApplicationName), orDash(t.Usename), orDash(t.ClientAddr))
 }

@@ -22,6 +22,7 @@ func appendMissing(path string, entries []*record) error {
 	if info, err := os.Stat(path); err == nil && info.Size() > maxFileSize/2 {
 		return errCannotShrink
 	}
+
 	saved, err := readFile(path)
 	if err != nil {
 		return err
@@ -29,6 +30,7 @@ func appendMissing(path string, entries []*record) error {
 	if len(saved) > maxFileTerms/2 {
 		return errCannotShrink
 	}
+
 	if err := endLastLine(path); err != nil {
 		return err
 	}
@@ -45,19 +47,23 @@ func endLastLine(path string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
+
 	size := info.Size()
 	last := make([]byte, min(size, maxLine))
 	if _, err := f.ReadAt(last, size-int64(len(last))); err != nil {
 		return err
 	}
+
 	last = last[bytes.LastIndexByte(last, '\n')+1:]
 	if _, err := parseLine(last); err != nil {
 		return f.Truncate(size - int64(len(last)))
 	}
+
 	_, err = f.WriteAt([]byte("\n"), size)
 	return err
 }

@@ -47,6 +47,7 @@ func readBolt(f *os.File, add func(*Entry) error) (err error) {
 			err = errDamagedBolt
 		}
 	}()
+
 	db, err := bbolt.Open(f.Name(), 0, &bbolt.Options{
 		ReadOnly: true, Timeout: time.Second,
 		OpenFile: func(string, int, os.FileMode) (*os.File, error) { return f, nil }, // the path may be converted by now
@@ -58,11 +59,13 @@ func readBolt(f *os.File, add func(*Entry) error) (err error) {
 		return fmt.Errorf("%w: %w", errDamagedBolt, err)
 	}
 	defer func() { _ = db.Close() }() // nothing was written
+
 	return db.View(func(tx *bbolt.Tx) error {
 		isUnsafe := func(b *bbolt.Bucket) bool { return hasCycle(f, int64(db.Info().PageSize), int64(b.Root())) }
 		if isUnsafe(tx.Cursor().Bucket()) {
 			return errDamagedBolt
 		}
+
 		head := tx.Bucket([]byte("leader-exporter-history"))
 		terms := tx.Bucket([]byte("terms"))
 		if head == nil || terms == nil || isUnsafe(head) || string(head.Get([]byte("format"))) != "1" {
@@ -71,6 +74,7 @@ func readBolt(f *os.File, add func(*Entry) error) (err error) {
 		if isUnsafe(terms) {
 			return errDamagedBolt
 		}
+
 		return readBucket(terms, add)
 	})
 }
@@ -89,10 +93,12 @@ func hasCycle(f io.ReaderAt, pageSize, root int64) bool {
 		if binary.Read(page, binary.NativeEndian, &header) != nil || header.ID != next[0] || header.Kind == leafPage {
 			continue // bbolt does not go on from here
 		}
+
 		children := make([]struct{ _, ID int64 }, max(1, header.Count))
 		if header.Kind != branchPage || binary.Read(page, binary.NativeEndian, children) != nil {
 			return true
 		}
+
 		for _, child := range children {
 			if seen[child.ID] {
 				return true
@@ -101,6 +107,7 @@ func hasCycle(f io.ReaderAt, pageSize, root int64) bool {
 			next = append(next, child.ID)
 		}
 	}
+
 	return false
 }
 
@@ -108,15 +115,18 @@ func hasCycle(f io.ReaderAt, pageSize, root int64) bool {
 func readBucket(terms *bbolt.Bucket, add func(*Entry) error) error {
 	found := make(map[recordID]struct{}) // damage can give two terms the same key
 	var damage error
+
 	err := terms.ForEach(func(key, value []byte) error {
 		e, err := parseBoltTerm(key, value)
 		if err == nil {
 			found[e.ID().recordID()] = struct{}{}
 			return add(e)
 		}
+
 		damage = errDamagedBolt
 		return nil
 	})
+
 	if uint64(len(found)) < terms.Sequence() {
 		damage = errDamagedBolt
 	}
@@ -129,10 +139,12 @@ func parseBoltTerm(key, value []byte) (*Entry, error) {
 		After      time.Time `json:"after"`
 		Identifier int64     `json:"system_identifier"`
 	}
+
 	id, ok := parseBoltKey(key)
 	if !ok || len(key)+len(value) >= maxLine || json.Unmarshal(value, &v) != nil {
 		return nil, errDamagedBolt
 	}
+
 	v.Target = id.Target
 	v.Datname = id.Datname
 	v.Lock = id.Lock
@@ -140,6 +152,7 @@ func parseBoltTerm(key, value []byte) (*Entry, error) {
 	v.Start = id.Start
 	v.StartedAfter = v.After
 	v.SystemIdentifier = v.Identifier
+
 	return v.entry()
 }
 
@@ -150,16 +163,20 @@ func parseBoltKey(key []byte) (id ID, ok bool) {
 	if len(key) < startSize+pidSize || len(key) > bbolt.MaxKeySize {
 		return id, false
 	}
+
 	id.Start = time.Unix(0, int64(binary.BigEndian.Uint64(key)^sign)).UTC()
 	id.PID = binary.BigEndian.Uint32(key[len(key)-pidSize:])
+
 	names := key[startSize : len(key)-pidSize]
 	for _, name := range []*string{&id.Target, &id.Datname, &id.Lock} {
 		length, n := binary.Uvarint(names)
 		if n <= 0 || length > uint64(len(names)-n) {
 			return id, false
 		}
+
 		*name = string(names[n:][:length])
 		names = names[n:][length:]
 	}
+
 	return id, len(names) == 0
 }

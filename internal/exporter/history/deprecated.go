@@ -29,9 +29,11 @@ func RestoreGaps(source any, terms []Entry) {
 	if !ok {
 		return
 	}
+
 	s := link.linked()
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	for i := range terms {
 		if known, _ := (poll{store: s, target: terms[i].Target}).find(&terms[i].Term); known != nil {
 			terms[i].Gaps = known.entry().Gaps
@@ -47,6 +49,7 @@ func (s Synchronous) Sync() error {
 		time.Sleep(time.Second)
 		err = s.save()
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.evict() // the file can still have terms that were evicted before
@@ -62,11 +65,14 @@ func (s Synchronous) Put(entries []*Entry) error {
 			return fmt.Errorf("the term that starts at %v has an invalid time, or its names are too long", e.Start)
 		}
 	}
+
 	s.disk.Lock()
 	defer s.disk.Unlock()
+
 	if err := s.write(); err != nil {
 		return err
 	}
+
 	if s.cfg.Path != "" {
 		before, err := os.Stat(s.cfg.Path)
 		if err == nil {
@@ -75,18 +81,22 @@ func (s Synchronous) Put(entries []*Entry) error {
 				_ = os.Truncate(s.cfg.Path, before.Size()) // otherwise the next write repairs the file
 			}
 		}
+
 		s.appendsLeft -= len(entries)
 		if err != nil {
 			s.appendsLeft = 0
 			return err
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, r := range records {
 		s.put(r)
 	}
 	s.evict()
+
 	return nil
 }
 
@@ -114,6 +124,7 @@ func FromDeprecated(t lockwatch.Term) lockwatch.Term {
 func SnapshotFromDeprecated(s lockwatch.Snapshot) lockwatch.Snapshot {
 	s.Changes = slices.Clone(s.Changes)
 	s.Locks = slices.Clone(s.Locks)
+
 	for i, t := range s.Changes {
 		s.Changes[i] = FromDeprecated(t)
 	}
@@ -122,5 +133,6 @@ func SnapshotFromDeprecated(s lockwatch.Snapshot) lockwatch.Snapshot {
 			s.Locks[i].Term = new(FromDeprecated(*state.Term))
 		}
 	}
+
 	return s
 }

@@ -68,12 +68,14 @@ func (l *line) entry() (_ *Entry, err error) {
 	if l.Key != "" {
 		key, err = lockkey.Parse(l.Key)
 	}
+
 	if err == nil && l.Start.IsZero() {
 		err = errors.New("no start")
 	}
 	if slices.ContainsFunc(l.Gaps, Gap.isInvalid) {
 		err = errors.New("invalid gap")
 	}
+
 	return &Entry{Target: l.Target, Gaps: l.Gaps, Term: lockwatch.Term{
 		Datname: l.Datname, Lock: l.Lock, Key: key,
 		StartedAfter: l.StartedAfter, Start: l.Start, LastSeen: l.LastSeen, End: l.End,
@@ -109,6 +111,7 @@ func lines(entries []*record) func(io.Writer) error {
 func replaceFile(path string, write func(io.Writer) error) error {
 	path = followLinks(path)
 	temporary := path + ".tmp"
+
 	err := writeFile(temporary, os.O_CREATE|os.O_TRUNC, write)
 	if err == nil {
 		err = os.Rename(temporary, path)
@@ -117,10 +120,12 @@ func replaceFile(path string, write func(io.Writer) error) error {
 		_ = os.Remove(temporary) // a full disk needs the space
 		return err
 	}
+
 	if folder, err := os.Open(filepath.Dir(path)); err == nil {
 		_ = folder.Sync() // saves the new name; some systems neither can nor need to
 		_ = folder.Close()
 	}
+
 	return nil
 }
 

@@ -47,6 +47,7 @@ func CauseOf(state *lockwatch.LockState) Cause {
 func Presume(term *lockwatch.Term, state *lockwatch.LockState) Cause {
 	holder := &term.Holder
 	isCurrent := state.Holder() != nil && state.Term.ID() == term.ID()
+
 	switch {
 	case isCurrent && state.Verdict != lockwatch.VerdictSilent: // a silent holder may have led before
 		return CauseOf(state)
@@ -77,6 +78,7 @@ func (e *Entry) Until() time.Time {
 func (e *Entry) advance(to time.Time, seesLeader bool, slack time.Duration) bool {
 	until := e.Until()
 	last := len(e.Gaps) - 1
+
 	switch isInGap := last >= 0 && e.Gaps[last].End.Equal(until); {
 	case !to.After(until):
 		return false
@@ -87,6 +89,7 @@ func (e *Entry) advance(to time.Time, seesLeader bool, slack time.Duration) bool
 	case isInGap && e.Gaps[last].Start.Equal(until): // one poll measures no length
 		e.Gaps = e.Gaps[:last]
 	}
+
 	return true
 }
 
@@ -100,9 +103,11 @@ func (e *Entry) add(gap Gap) {
 		}
 		gap.Start = later(gap.Start, last.End) // the server's clock can be set back
 	}
+
 	gap.Start = later(gap.Start, e.Start)
 	gap.End = later(gap.End, gap.Start)
 	e.Gaps = append(e.Gaps, gap)
+
 	first := slices.IndexFunc(e.Gaps, func(g Gap) bool { return !g.Start.Before(later(e.Start, e.End)) })
 	if first >= 0 && len(e.Gaps)-first > maxGaps {
 		e.join(first)
@@ -121,12 +126,14 @@ func (e *Entry) join(first int) {
 		}
 		return lost
 	}
+
 	best := first
 	for i := first + 1; i < len(e.Gaps)-2; i++ {
 		if loss(i) < loss(best) {
 			best = i
 		}
 	}
+
 	e.Gaps = slices.Replace(e.Gaps, best, best+2, Gap{e.Gaps[best].Start, e.Gaps[best+1].End, Unknown})
 }
 

@@ -95,10 +95,12 @@ func Open(cfg Config) *Store {
 		terms: make(index), grown: make(map[recordID]bool), inherited: make(map[recordID]bool),
 		intervals: make(map[string]time.Duration),
 	}
+
 	go s.run(ctx)
 	if cfg.Path != "" {
 		_ = waitForDisk(loaded, loadTimeout) // a timeout is already in the log
 	}
+
 	return s
 }
 
@@ -128,6 +130,7 @@ func (s *Store) Err() error {
 func (s *Store) OpenTerms(target string) (open []lockwatch.Term) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	for _, terms := range s.terms[target] {
 		for _, r := range terms {
 			if r.isOpen() {
@@ -135,6 +138,7 @@ func (s *Store) OpenTerms(target string) (open []lockwatch.Term) {
 			}
 		}
 	}
+
 	return open
 }
 
@@ -167,6 +171,7 @@ func (s *Store) evict() {
 	for _, terms := range s.terms.all() {
 		counts = append(counts, len(terms))
 	}
+
 	tooMany := func(perLock int) bool {
 		total := 0
 		for _, count := range counts {
@@ -177,6 +182,7 @@ func (s *Store) evict() {
 	if !tooMany(math.MaxInt) {
 		return
 	}
+
 	perLock := max(1, sort.Search(s.limit(), func(n int) bool { return tooMany(n + 1) }))
 	locks := len(counts)
 	for lock, terms := range s.terms.all() {

@@ -16,6 +16,7 @@ func (x index) set(lock lockID, terms []*record) {
 		x[lock.target] = make(map[lockID][]*record)
 	}
 	x[lock.target][lock] = terms
+
 	if len(terms) == 0 {
 		delete(x[lock.target], lock)
 	}

@@ -24,11 +24,13 @@ func (l *fileLock) take(path string) error {
 			return err
 		}
 	}
+
 	l.itself, ownErr = lockItself(path)
 	if errors.Is(ownErr, errInUse) {
 		l.release()
 		return ownErr
 	}
+
 	if l.isHeld() {
 		return nil
 	}
@@ -43,11 +45,13 @@ func (l *fileLock) replace(path string, entries []*record) (err error) {
 			return err
 		}
 	}
+
 	err = replaceFile(path, lines(entries))
 	if err == nil {
 		_ = l.itself.Close() // frees the space of the previous file
 		l.itself = nil
 	}
+
 	return err
 }
 

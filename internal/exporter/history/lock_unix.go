@@ -20,6 +20,7 @@ func openLocked(path string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return lockOrClose(f, syscall.LOCK_EX)
 }
 

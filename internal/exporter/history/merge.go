@@ -17,13 +17,16 @@ func (s *Store) merge(terms content) {
 	for _, r := range terms.sorted() {
 		saved[r.lock.Value()] = append(saved[r.lock.Value()], r)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for lock, list := range saved {
 		last := list[len(list)-1]
 		if known, _ := search(s.terms.get(lock), last.recordID); known == nil && s.loaded == nil && last.isOpen() {
 			s.inherited[last.recordID] = true
 		}
+
 		own := slices.DeleteFunc(s.terms.get(lock), func(r *record) bool {
 			return terms[r.recordID] != nil && *terms[r.recordID] == *r
 		})
@@ -45,16 +48,19 @@ func (p poll) addOwn(own []*record, newest *record) {
 			p.splitTerm(&seen, new(newest.entry()).Until())
 		}
 	}
+
 	for _, r := range own {
 		seen := r.entry()
 		terms := p.store.terms.get(r.lock.Value())
 		if known, previous := p.find(&seen.Term); known != nil {
 			p.endMissed(previous, seen.Start)
 		}
+
 		next := sort.Search(len(terms), func(i int) bool { return !terms[i].start.before(newInstant(seen.Until())) })
 		if r.isOpen() || next == 0 {
 			continue
 		}
+
 		// Between two terms, the file of an earlier release can lack the gap.
 		last := terms[next-1]
 		if !last.start.before(newest.start) || terms[next].start.time().Sub(new(last.entry()).Until()) > p.slack() {
@@ -70,6 +76,7 @@ func (p poll) continueTerm(known *record, seen *Entry) {
 	if !seen.Until().After(from) {
 		return
 	}
+
 	if seen.Gaps != nil {
 		e.advance(seen.Start, len(seen.Gaps) == 0, p.slack())
 	}
@@ -78,10 +85,12 @@ func (p poll) continueTerm(known *record, seen *Entry) {
 			p.addFrom(&e, gap, from)
 		}
 	}
+
 	e.setTerm(seen.Term)
 	if !e.End.IsZero() {
 		e.End = later(e.End, from)
 	}
+
 	p.store.put(newRecord(&e))
 }
 
@@ -94,14 +103,17 @@ func (p poll) splitTerm(seen *Entry, fileEnd time.Time) {
 			start = later(start, gap.End)
 		}
 	}
+
 	if seen.LastSeen.After(fileEnd) && !seen.LastSeen.Before(start) {
 		e := Entry{Target: p.target, Term: seen.Term, Gaps: []Gap{}}
 		e.StartedAfter = fileEnd
 		e.Start = start
 		e.LastSeen = start
 		e.End = time.Time{}
+
 		_, previous := p.find(&e.Term)
 		p.endMissed(previous, start)
+
 		r := p.store.put(newRecord(&e))
 		p.store.inherited[r.recordID] = true
 		p.continueTerm(r, seen)
@@ -115,13 +127,16 @@ func (p poll) continueGaps(last *record, seen *Entry) {
 	if seen.Gaps == nil || !seen.Until().After(e.Until()) {
 		return
 	}
+
 	e.advance(from, false, p.slack())
 	if e.End.IsZero() {
 		e.End = from
 	}
+
 	for _, gap := range seen.Gaps {
 		p.addFrom(&e, gap, from)
 	}
+
 	p.store.put(newRecord(&e))
 }
 
@@ -150,11 +165,13 @@ func (p poll) match(term *lockwatch.Term) *record {
 	if known != nil && known.isOpen() {
 		return known
 	}
+
 	terms := p.store.terms.get(lockID{p.target, term.Datname, term.Lock})
 	start := newInstant(term.Start)
 	if !term.End.IsZero() {
 		terms = terms[:sort.Search(len(terms), func(i int) bool { return !terms[i].start.before(newInstant(term.End)) })]
 	}
+
 	for _, r := range slices.Backward(terms) {
 		if !r.isOpen() && !start.before(r.end) {
 			break
@@ -163,6 +180,7 @@ func (p poll) match(term *lockwatch.Term) *record {
 			return r
 		}
 	}
+
 	return known
 }
 

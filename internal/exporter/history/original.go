@@ -22,9 +22,11 @@ func keepOriginal(path string) (string, error) {
 		return "", err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
+
 	if !isBolt(f) {
 		return "", nil
 	}
+
 	name := path + ".bbolt"
 	for n := 2; ; n++ {
 		if _, err := os.Lstat(name); err != nil {
@@ -33,6 +35,7 @@ func keepOriginal(path string) (string, error) {
 				return err
 			})
 		}
+
 		if sum := checksum(name); sum != nil && bytes.Equal(sum, checksum(path)) {
 			return name, nil // of a conversion that did not finish
 		}
@@ -47,6 +50,7 @@ func checksum(path string) []byte {
 		return nil
 	}
 	defer func() { _ = f.Close() }() // nothing was written
+
 	hash := sha256.New()
 	if _, err := io.Copy(hash, f); err != nil {
 		return nil

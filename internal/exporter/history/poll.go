@@ -11,9 +11,11 @@ import (
 func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	p := poll{s, target, snapshot.Interval}
 	unsaved := len(s.unsaved)
 	s.intervals[target] = snapshot.Interval
+
 	// A program can build a snapshot without streaks. Its terms get no gaps.
 	hasStreaks := slices.ContainsFunc(snapshot.Locks, func(l lockwatch.LockState) bool { return !l.Streak.End.IsZero() })
 	for _, term := range snapshot.Changes {
@@ -24,6 +26,7 @@ func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 			p.seeEnd(term)
 		}
 	}
+
 	for i := range snapshot.Locks {
 		switch state := &snapshot.Locks[i]; {
 		case state.Streak.End.IsZero() && state.Term != nil:
@@ -35,6 +38,7 @@ func (s *Store) Record(target string, snapshot lockwatch.Snapshot) {
 			p.seeFree(state)
 		}
 	}
+
 	if len(snapshot.Changes) > 0 {
 		s.evict()
 	}
@@ -99,6 +103,7 @@ func (p poll) update(term lockwatch.Term) *record {
 	if e.Gaps != nil {
 		e.advance(term.End, false, p.slack())
 	}
+
 	e.Target = p.target
 	e.Term = term
 	return p.store.set(&e)
@@ -124,6 +129,7 @@ func (p poll) current(state *lockwatch.LockState) (lockwatch.Term, bool) {
 	now := state.Streak.End
 	asked := term
 	asked.LastSeen = later(term.LastSeen, now)
+
 	switch known := p.match(&asked); {
 	case known == nil:
 	case known.isOpen():
@@ -137,6 +143,7 @@ func (p poll) current(state *lockwatch.LockState) (lockwatch.Term, bool) {
 		p.store.inherited[ID{term.ID(), p.target}.recordID()] = true
 		return term, now.After(term.StartedAfter)
 	}
+
 	return term, true
 }
 
@@ -227,10 +234,12 @@ func (p poll) seeFree(state *lockwatch.LockState) {
 	if len(terms) == 0 {
 		return
 	}
+
 	p.endMissed(terms[len(terms)-1], state.Streak.End)
 	e := p.measured(terms[len(terms)-1], state)
 	isChange := e.advance(state.Streak.Start, false, p.slack())
 	e.add(Gap{later(state.Streak.Start, e.End), state.Streak.End, CauseOf(state)})
+
 	r := p.store.set(&e)
 	if isChange {
 		p.store.queue(r)
@@ -245,12 +254,14 @@ func (p poll) measured(r *record, state *lockwatch.LockState) Entry {
 		end := e.End
 		e.Gaps = []Gap{}
 		e.End = time.Time{}
+
 		if cause := Presume(&e.Term, state); cause != "" {
 			e.add(Gap{e.Start, e.LastSeen, cause})
 		}
 		e.advance(end, false, p.slack())
 		e.End = end
 	}
+
 	return e
 }
 

@@ -45,24 +45,29 @@ func (s *Store) Terms(q Query) (Page, error) {
 	if !q.From.IsZero() && !q.To.IsZero() && q.To.Before(q.From) {
 		return Page{}, ErrBadRange
 	}
+
 	last, ok := parseCursor(q.Cursor) // last term of the previous page
 	if !ok && q.Cursor != "" {
 		return Page{}, ErrBadCursor
 	}
+
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	var rest newestFirst
 	byGap := make(map[*record]bool) // the terms that are selected even if they end before From
 	for lock, terms := range s.terms.of(q.Target) {
 		if !q.matches(lock) {
 			continue
 		}
+
 		if q.Gaps && !q.From.IsZero() {
 			n := sort.Search(len(terms), func(i int) bool { return terms[i].start.time().After(q.From) })
 			if n > 0 && new(terms[n-1].entry()).Until().After(q.From) {
 				byGap[terms[n-1]] = true
 			}
 		}
+
 		end := sort.Search(len(terms), func(i int) bool {
 			return ok && terms[i].id().compare(last) >= 0 || !q.To.IsZero() && !q.begin(terms, i).Before(q.To)
 		})
@@ -70,6 +75,7 @@ func (s *Store) Terms(q Query) (Page, error) {
 			rest = append(rest, terms[:end])
 		}
 	}
+
 	after := newInstant(q.From)
 	now := newInstant(time.Now())
 	return rest.page(cmp.Or(q.Limit, defaultLimit), func(r *record) bool {
@@ -96,6 +102,7 @@ func (h *newestFirst) page(limit int, isSelected func(*record) bool) (page Page)
 	for heap.Init(h); h.Len() > 0; {
 		terms := (*h)[0]
 		n := len(terms) - 1
+
 		switch {
 		case !isSelected(terms[n]):
 			// Only the pages that reach this far back pay for skipping the old terms of a lock.
@@ -108,6 +115,7 @@ func (h *newestFirst) page(limit int, isSelected func(*record) bool) (page Page)
 		default:
 			page.Terms = append(page.Terms, terms[n].entry())
 		}
+
 		(*h)[0] = terms[:n]
 		if n > 0 {
 			heap.Fix(h, 0)
@@ -115,6 +123,7 @@ func (h *newestFirst) page(limit int, isSelected func(*record) bool) (page Page)
 			heap.Pop(h)
 		}
 	}
+
 	return page
 }
 

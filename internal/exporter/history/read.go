@@ -75,11 +75,13 @@ func scanFile(path string, add func(*Entry) error) error {
 	case info.Size() > maxFileSize:
 		return errors.New("the file is larger than 1 GiB")
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
+
 	if isBolt(f) {
 		return readBolt(f, add)
 	}
@@ -91,12 +93,14 @@ func scanFile(path string, add func(*Entry) error) error {
 func readLines(r io.Reader, add func(*Entry) error) (damage error) {
 	reader := bufio.NewReaderSize(r, maxLine)
 	hasTerms := false
+
 	for n := 1; ; n++ {
 		text, err := reader.ReadSlice('\n')
 		isLast := errors.Is(err, io.EOF)
 		if err != nil && !isLast && !errors.Is(err, bufio.ErrBufferFull) {
 			return err
 		}
+
 		switch e, err := parseLine(text); {
 		case err == nil:
 			if err := add(e); err != nil {
@@ -107,6 +111,7 @@ func readLines(r io.Reader, add func(*Entry) error) (damage error) {
 		case damage == nil:
 			damage = fmt.Errorf("line %d is not a term of leader-exporter", n)
 		}
+
 		if isLast || damage != nil && !hasTerms {
 			return damage
 		}

@@ -70,6 +70,7 @@ func (r *record) entry() Entry {
 			PID: r.pid, Usename: c.usename, BackendStart: r.backendStart.time(), Foreign: c.foreign, Visible: c.visible,
 		},
 	}}
+
 	new(r.details).fill(&e)
 	return e
 }

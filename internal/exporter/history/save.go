@@ -31,12 +31,15 @@ func (s *Store) run(ctx context.Context) {
 		s.lock.release()
 		s.isClosed = true
 	}()
+
 	minute := time.NewTicker(time.Minute)
 	defer minute.Stop()
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
+
 	for {
 		s.expire()
+
 		changed := s.changed
 		var retry <-chan time.Time
 		err := s.save()
@@ -46,6 +49,7 @@ func (s *Store) run(ctx context.Context) {
 		if errors.Is(err, errInUse) {
 			retry = second.C // during a rollout, the other exporter stops soon
 		}
+
 		select {
 		case <-changed:
 		case <-retry:
@@ -89,10 +93,12 @@ func (s *Store) report(err error) {
 	if errno := syscall.Errno(0); errors.As(err, &errno) {
 		err = errno // the error is public, so it must not contain the path
 	}
+
 	s.mu.Lock()
 	before := s.err
 	s.err = err
 	s.mu.Unlock()
+
 	ctx := context.Background()
 	file := slog.String("file", s.cfg.Path)
 	switch {
@@ -109,17 +115,20 @@ func (s *Store) write() (err error) {
 	entries := s.unsaved
 	s.unsaved = nil
 	s.mu.Unlock()
+
 	if s.cfg.Path == "" {
 		return nil
 	}
 	if s.isClosed {
 		return fs.ErrClosed
 	}
+
 	if !s.lock.isHeld() {
 		if err := s.load(); err != nil {
 			return err
 		}
 	}
+
 	s.appendsLeft -= len(entries)
 	if s.appendsLeft <= 0 || time.Since(s.replacedAt) > 24*time.Hour {
 		entries = s.takeAll()
@@ -129,6 +138,7 @@ func (s *Store) write() (err error) {
 	} else if len(entries) > 0 {
 		err = writeFile(s.cfg.Path, 0, lines(entries))
 	}
+
 	if err != nil {
 		s.appendsLeft = 0 // the file lacks these changes, and its last line can be incomplete
 	}
@@ -139,10 +149,12 @@ func (s *Store) write() (err error) {
 func (s *Store) writeAll(entries []*record) error {
 	ctx := context.Background()
 	file := slog.String("file", s.cfg.Path)
+
 	original, err := keepOriginal(s.cfg.Path)
 	if err == nil {
 		err = s.lock.replace(s.cfg.Path, entries)
 	}
+
 	switch {
 	case original != "" && isFixed(err):
 		return errFixedBolt
@@ -155,6 +167,7 @@ func (s *Store) writeAll(entries []*record) error {
 		}
 		return err
 	}
+
 	s.appendsOnly.Store(false)
 	return err
 }
@@ -179,15 +192,18 @@ func (s *Store) load() error {
 	if err != nil && s.loaded == nil {
 		return err
 	}
+
 	terms, readErr := readFile(s.cfg.Path)
 	s.merge(terms)
 	if s.loaded != nil {
 		close(s.loaded)
 		s.loaded = nil
 	}
+
 	if err != nil || readErr == nil || errors.Is(readErr, fs.ErrNotExist) {
 		return err
 	}
+
 	s.lock.release()
 	if errors.Is(readErr, errLockedBolt) {
 		return errInUse

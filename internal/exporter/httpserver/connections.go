@@ -89,18 +89,22 @@ func (c *connections) add(conn net.Conn) bool {
 func (c *connections) update(conn net.Conn, idleSince time.Time, unread int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for unread > 0 && c.unread+unread > maxUnread {
 		if !c.closeIdle(idleSince, 1) {
 			break
 		}
 	}
+
 	state := c.open[conn]
 	if state == nil {
 		return // closed because of a limit
 	}
+
 	state.idleSince = idleSince
 	state.unread += unread
 	c.unread += unread
+
 	if c.full { // otherwise a busy client could send its next request before add finds it idle
 		c.full = !c.closeIdle(time.Now(), 0)
 	}
@@ -126,6 +130,7 @@ func (c *connections) closeIdle(at time.Time, unread int) bool {
 	if oldest == nil {
 		return false
 	}
+
 	c.close(oldest)
 	return true
 }

@@ -50,13 +50,17 @@ func (c *connections) buffered(next http.Handler) http.Handler {
 		conn, _ := r.Context().Value(connectionKey{}).(net.Conn)
 		size := 0
 		defer func() { c.update(conn, time.Now().Add(minClientTime), -size) }()
+
 		if r.URL.Path == "/metrics" {
 			c.update(conn, time.Time{}, 0)
 		}
+
 		buffer := &response{ResponseWriter: w, onStream: func() { c.markStream(conn) }}
 		next.ServeHTTP(buffer, r)
+
 		size = buffer.body.Cap()
 		c.update(conn, time.Now().Add(minClientTime), size)
+
 		if r.ProtoMajor == 2 && c.isFull() { // an HTTP/2 connection with many requests may never be idle
 			w.Header().Set("Connection", "close")
 		}

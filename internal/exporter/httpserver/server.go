@@ -33,16 +33,19 @@ type Flags struct {
 func Run(ctx context.Context, handler http.Handler, flags Flags, logger *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	all := newConnections()
 	probes := make(chan error, 1)
 	go func() {
 		defer cancel()
 		probes <- serveProbes(ctx, handler, flags.ProbeAddress, all, logger)
 	}()
+
 	err := serve(ctx, handler, flags.FlagConfig, all, logger)
 	if err != nil {
 		err = fmt.Errorf("--web.listen-address=%s: %w", strings.Join(*flags.WebListenAddresses, ","), err)
 	}
+
 	cancel()
 	return errors.Join(err, <-probes)
 }
@@ -56,9 +59,11 @@ func serveProbes(
 		<-ctx.Done()
 		return nil
 	}
+
 	paths := http.NewServeMux()
 	paths.Handle("/-/healthy", handler)
 	paths.Handle("/-/ready", handler)
+
 	open := &toolkit.FlagConfig{WebListenAddresses: &[]string{address}, WebConfigFile: new(string)}
 	if err := serve(ctx, paths, open, all, logger); err != nil {
 		return fmt.Errorf("--web.probe-address=%s: %w", address, err)
@@ -84,7 +89,9 @@ func serve(
 			return context.Background()
 		},
 	}
+
 	all.limit(server)
+
 	stopped := make(chan struct{})
 	cancelShutdown := context.AfterFunc(ctx, func() {
 		stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
@@ -94,10 +101,12 @@ func serve(
 			_ = server.Close() // interrupting slow requests is not an error
 		}
 	})
+
 	err := toolkit.ListenAndServe(server, flags, logger)
 	if cancelShutdown() {
 		return err // the server never started
 	}
+
 	<-stopped
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil

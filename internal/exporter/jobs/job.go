@@ -77,12 +77,14 @@ func newJob(cfg Config, in Schema, j jobtable.Job, watched []lockwatch.LockState
 		PausedUntil: optional(j.PausedUntil), LastErrorAt: optional(j.ErrorAt), LastAttemptAt: optional(j.Began),
 		LastAttemptSeconds: j.Took.Seconds(), Replica: j.Replica,
 	}
+
 	for _, lock := range cfg.Locks {
 		isHere := func(l lockwatch.LockState) bool { return l.Lock == lock.Name && l.Datname == in.Datname }
 		if job.watchedAs == "" && lock.Key.String() == j.Election && slices.ContainsFunc(watched, isHere) {
 			job.watchedAs = lock.Name
 		}
 	}
+
 	return job
 }
 

@@ -20,10 +20,12 @@ func (r *Reader) List() (list List) {
 	excluded := r.excluded
 	readings := r.last
 	r.mu.Unlock()
+
 	s := r.cfg.Snapshot()
 	note := func(kind Kind, datname, text string) {
 		list.Problems = append(list.Problems, Problem{Target: r.cfg.Target, Datname: datname, Error: text, Kind: kind})
 	}
+
 	seen := map[string]bool{}
 	hasNoTable := true
 	for _, database := range databases {
@@ -33,11 +35,13 @@ func (r *Reader) List() (list List) {
 			continue
 		}
 		seen[datname] = true
+
 		isEmpty := isRead && !last.hasTable && !slices.ContainsFunc(last.Problems, Problem.isUnread)
 		reason := obstacle(s)
 		if reason == "" && (!isRead || last.hasTable && time.Since(last.at) > maxAge+2*s.Interval) {
 			reason = "the exporter is still reading the jobs"
 		}
+
 		hasNoTable = hasNoTable && isEmpty
 		switch {
 		case reason == "" || isEmpty:
@@ -48,6 +52,7 @@ func (r *Reader) List() (list List) {
 			note(Vague, datname, reason)
 		}
 	}
+
 	if hasNoTable && (r.cfg.IsNamed || r.cfg.Schema != "") {
 		note(Unread, r.cfg.Database, fmt.Sprintf("%v where the key jobs says: correct that key, or wait until the first "+
 			"job has started", jobtable.ErrNoTable))
@@ -55,10 +60,12 @@ func (r *Reader) List() (list List) {
 	for _, datname := range excluded {
 		note(Excluded, datname, "the key jobs leaves out all databases but "+r.cfg.Database)
 	}
+
 	Sort(list.Jobs)
 	if n := list.omitted(); n > 0 {
 		note(Partial, "", fmt.Sprintf("%d jobs have no metrics, because a target publishes at most %d", n, maxPublished))
 	}
+
 	return list
 }
 
@@ -81,10 +88,12 @@ func (r *Reader) logChanges() {
 		if p.Kind == Vague || p.Kind == Excluded {
 			continue
 		}
+
 		present[place] = true
 		if r.logged[place] {
 			continue
 		}
+
 		logger := r.cfg.Logger.With(slog.String("datname", p.Datname), slog.String("schema", p.Schema),
 			slog.String("reason", p.Error))
 		if p.isUnread() {
@@ -93,6 +102,7 @@ func (r *Reader) logChanges() {
 			logger.WarnContext(r.ctx, "cannot show all about the jobs")
 		}
 	}
+
 	if len(present) == 0 && len(r.logged) > 0 {
 		r.cfg.Logger.InfoContext(r.ctx, "can show the jobs again")
 	}

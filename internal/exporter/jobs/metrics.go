@@ -34,6 +34,7 @@ const (
 func metrics() []metric {
 	ofSchema := []string{"datname", "schemaname"}
 	ofJob := slices.Concat(ofSchema, []string{"lock", "election", "loop"})
+
 	return []metric{
 		stateMetric: {
 			"leader_job_state", slices.Concat(ofJob, []string{"verdict"}),
@@ -74,8 +75,10 @@ func newDescriptors(cfg Config) (all descriptors) {
 		for i, name := range shared.Exported(names, m.labels) {
 			labels[name] = cfg.Labels[names[i]]
 		}
+
 		all = append(all, prometheus.NewDesc(m.name, m.help, m.labels, labels))
 	}
+
 	return all
 }
 
@@ -96,12 +99,14 @@ func (r *Reader) Collect(ch chan<- prometheus.Metric) {
 			ch <- prometheus.MustNewConstMetric(r.metrics[metric], prometheus.GaugeValue, value, labels...)
 		}
 	}
+
 	list := r.List()
 	for _, p := range list.Problems {
 		if p.isUnread() {
 			send(readableMetric, 0, p.Datname, p.Schema)
 		}
 	}
+
 	for _, s := range list.Schemas {
 		send(readableMetric, 1, s.Datname, s.Name)
 		send(attemptsMetric, map[bool]float64{true: 1}[s.HasAttempts], s.Datname, s.Name)
@@ -109,6 +114,7 @@ func (r *Reader) Collect(ch chan<- prometheus.Metric) {
 	if len(list.Schemas) > 0 {
 		send(omittedMetric, float64(list.omitted()))
 	}
+
 	watched := slices.DeleteFunc(list.Jobs, func(j Job) bool { return j.watchedAs == "" })
 	for _, j := range watched[:min(len(watched), maxPublished)] {
 		lock, election, _ := strings.Cut(j.watchedAs, "/") // as package collector does
@@ -116,11 +122,13 @@ func (r *Reader) Collect(ch chan<- prometheus.Metric) {
 			lock = j.watchedAs
 			election = own
 		}
+
 		labels := []string{j.Datname, j.Schema, lock, election, j.Name, string(j.State)}
 		due := j.NextDue
 		if j.PausedUntil != nil && j.PausedUntil.After(due) {
 			due = *j.PausedUntil
 		}
+
 		send(stateMetric, 1, labels...)
 		send(dueMetric, unixSeconds(due), labels[:5]...)
 		if j.LastSuccess != nil {

@@ -44,6 +44,7 @@ type visit struct {
 // connection string. If it cannot look, what previous says about the tables still holds.
 func read(ctx context.Context, cfg Config, database string, previous reading) reading {
 	v := &visit{cfg: cfg, reading: reading{datname: cmp.Or(previous.datname, database), hasTable: previous.hasTable}}
+
 	var err error
 	v.settings, err = cfg.ConnConfig()
 	if err == nil {
@@ -54,6 +55,7 @@ func read(ctx context.Context, cfg Config, database string, previous reading) re
 	if v.conn != nil {
 		safesql.Close(v.conn)
 	}
+
 	if refusal := new(pgconn.PgError); v.conn == nil && errors.As(err, &refusal) && refusal.Code == "42501" {
 		v.note(Unread, "", fmt.Errorf("the role %s may not connect to look for jobs", v.settings.User),
 			fmt.Sprintf("GRANT CONNECT ON DATABASE %s TO %s", pgx.Identifier{v.datname}.Sanitize(),
@@ -61,6 +63,7 @@ func read(ctx context.Context, cfg Config, database string, previous reading) re
 	} else if err != nil {
 		v.note(Unread, "", err, "")
 	}
+
 	v.at = time.Now()
 	return v.reading
 }
@@ -74,6 +77,7 @@ func (v *visit) readSchemas(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	for i, tables := range all {
 		if i == maxSchemas || len(v.Jobs) > maxJobs {
 			return fmt.Errorf("the exporter stops after %d schemas or %d jobs: choose a schema with the key jobs",
@@ -84,6 +88,7 @@ func (v *visit) readSchemas(ctx context.Context) error {
 				tables.Grant)
 			continue
 		}
+
 		err := v.step(ctx, func(ctx context.Context) error { return v.readSchema(ctx, tables) })
 		if v.conn == nil {
 			return err
@@ -92,6 +97,7 @@ func (v *visit) readSchemas(ctx context.Context) error {
 			v.note(Unread, tables.Schema, err, "")
 		}
 	}
+
 	return nil
 }
 
@@ -119,6 +125,7 @@ func (v *visit) find(ctx context.Context) (wanted []jobtable.Tables, _ error) {
 		return nil, errors.New("the server did not name its database")
 	}
 	v.datname = jobtable.Shorten(string(server.Rows[0][0]))
+
 	all, err := jobtable.FindAll(ctx, v.conn)
 	if err != nil {
 		return nil, err
@@ -131,11 +138,13 @@ func (v *visit) find(ctx context.Context) (wanted []jobtable.Tables, _ error) {
 	if len(wanted) < len(all) {
 		v.note(Excluded, "", fmt.Errorf("the key jobs leaves out all schemas but %s", v.cfg.Schema), "")
 	}
+
 	// With several hosts, the watcher may have found another server.
 	v.hasTable = len(wanted) > 0
 	if v.hasTable && string(server.Rows[0][1]) == "t" {
 		return nil, errStandby
 	}
+
 	return wanted, nil
 }
 
@@ -144,14 +153,17 @@ func (v *visit) readSchema(ctx context.Context, tables jobtable.Tables) error {
 	if err != nil {
 		return err
 	}
+
 	lack := tables.WhyNoAttempts(stored)
 	schema := Schema{Datname: v.datname, Name: jobtable.Shorten(tables.Schema), HasAttempts: lack == nil}
 	v.Now = now
 	v.Schemas = append(v.Schemas, schema)
+
 	watched := v.cfg.Snapshot().Locks
 	for _, j := range stored {
 		v.Jobs = append(v.Jobs, newJob(v.cfg, schema, j, watched))
 	}
+
 	if lack != nil {
 		v.note(Partial, tables.Schema, lack, "")
 	}

@@ -81,18 +81,23 @@ func (r *Reader) Note(s lockwatch.Snapshot) {
 	if obstacle(s) != "" {
 		return
 	}
+
 	others := r.otherDatabases(s)
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if len(s.Changes) > 0 {
 		r.newTerm = time.Now()
 	}
+
 	// Behind a pooler, the first database can have another name than the watcher sees.
 	others = slices.DeleteFunc(others, func(name string) bool { return name == r.last[r.cfg.Database].datname })
 	if r.cfg.IsNamed {
 		r.excluded = others
 		others = nil
 	}
+
 	r.databases = append([]string{r.cfg.Database}, others...)
 	r.start(steady())
 }
@@ -107,6 +112,7 @@ func (r *Reader) otherDatabases(s lockwatch.Snapshot) (names []string) {
 			names = append(names, state.Datname)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -118,6 +124,7 @@ func Refresh(ctx context.Context, readers []*Reader, patience time.Duration) {
 	done := make([]chan struct{}, len(readers))
 	for i, r := range readers {
 		canRead := obstacle(r.cfg.Snapshot()) == ""
+
 		r.mu.Lock()
 		if canRead {
 			r.start(onRequest())
@@ -126,12 +133,14 @@ func Refresh(ctx context.Context, readers []*Reader, patience time.Duration) {
 		done[i] = r.done
 		r.mu.Unlock()
 	}
+
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
 	for i := range readers {
 		if done[i] == nil {
 			continue
 		}
+
 		timer.Reset(time.Until(started[i].Add(patience)))
 		select {
 		case <-done[i]:
@@ -160,6 +169,7 @@ func (r *Reader) start(p pace) {
 	if r.done != nil || r.ctx.Err() != nil {
 		return
 	}
+
 	unit := min(r.cfg.PollInterval, time.Second)
 	var due []string
 	for _, database := range r.databases {
@@ -170,10 +180,12 @@ func (r *Reader) start(p pace) {
 		} else if last.at.Sub(r.newTerm) < steady().withTable*unit { // a new leader may be about to create the tables
 			wait = steady().withTable
 		}
+
 		if time.Since(last.at) >= wait*unit {
 			due = append(due, database)
 		}
 	}
+
 	if len(due) > 0 {
 		r.started = time.Now()
 		r.done = make(chan struct{})
@@ -191,11 +203,14 @@ func (r *Reader) update(databases []string) {
 		case <-r.ctx.Done():
 		}
 	}
+
 	if r.ctx.Err() == nil {
 		r.logChanges()
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	close(r.done)
 	r.done = nil
 }
@@ -204,13 +219,16 @@ func (r *Reader) update(databases []string) {
 func (r *Reader) keep(database string, next reading) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.ctx.Err() != nil {
 		return
 	}
+
 	last := map[string]reading{}
 	maps.Copy(last, r.last)
 	last[database] = next
 	maps.DeleteFunc(last, func(name string, _ reading) bool { return !slices.Contains(r.databases, name) })
+
 	r.last = last
 }
 

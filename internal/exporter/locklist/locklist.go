@@ -67,6 +67,7 @@ func Read(ctx context.Context, targets []config.Target, timeout time.Duration) [
 	var working sync.WaitGroup
 	queue := logins{turns: make(map[address]chan struct{})}
 	chosen := readers{byServer: make(map[string]*session)}
+
 	sessions := make([]*session, len(targets))
 	for i, target := range targets {
 		s := &session{Target: target, index: i, timeout: timeout}
@@ -74,12 +75,14 @@ func Read(ctx context.Context, targets []config.Target, timeout time.Duration) [
 		working.Go(func() { s.err = s.openInTurn(ctx, &queue, &chosen) })
 	}
 	working.Wait()
+
 	groups := byServer(sessions)
 	servers := make([]Server, len(groups))
 	for i, g := range groups {
 		working.Go(func() { servers[i] = g.list(ctx) })
 	}
 	working.Wait()
+
 	return servers
 }
 
@@ -103,6 +106,7 @@ func byServer(sessions []*session) (groups []group) {
 func (g group) list(ctx context.Context) Server {
 	reader := slices.MinFunc(g, betterReader)
 	defer reader.close()
+
 	server := Server{InRecovery: reader.InRecovery}
 	var watched []lockkey.Key
 	for _, s := range g {
@@ -111,14 +115,17 @@ func (g group) list(ctx context.Context) Server {
 			watched = append(watched, lock.Key)
 		}
 	}
+
 	got, err := reader.read(ctx, watched)
 	if err != nil {
 		server.Error = strings.Join(strings.Fields(err.Error()), " ") // pgx writes one line for each address
 		return server
 	}
+
 	server.Locks = []Lock{}
 	server.Omitted = got.omitted
 	server.Hidden = got.hidden
+
 	kinds := kindsOf(got.entries, watched)
 	for i, e := range got.entries {
 		s, isWatched := g.targetOf(e)
@@ -128,6 +135,7 @@ func (g group) list(ctx context.Context) Server {
 			KeyIsWatched: g.watchesKey(s, e),
 		})
 	}
+
 	return server
 }
 
@@ -155,6 +163,7 @@ func kindsOf(entries []entry, watched []lockkey.Key) []Kind {
 	for _, key := range watched {
 		barriers[key.Barrier()] = true
 	}
+
 	type holding struct {
 		owner   string
 		barrier lockkey.Key
@@ -164,6 +173,7 @@ func kindsOf(entries []entry, watched []lockkey.Key) []Kind {
 		barriers[e.key.Barrier()] = true
 		hasTerm[holding{e.Owner, e.asBarrier()}] = true
 	}
+
 	kinds := make([]Kind, len(entries))
 	for i, e := range entries {
 		switch {
@@ -175,6 +185,7 @@ func kindsOf(entries []entry, watched []lockkey.Key) []Kind {
 			kinds[i] = Other
 		}
 	}
+
 	return kinds
 }
 

@@ -28,6 +28,7 @@ func (l *logins) await(ctx context.Context, to address) (done func()) {
 	}
 	turns := l.turns[to]
 	l.mu.Unlock()
+
 	select {
 	case turns <- struct{}{}:
 		return func() { <-turns }

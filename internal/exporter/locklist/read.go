@@ -82,18 +82,22 @@ func (s *session) read(ctx context.Context, watched []lockkey.Key) (r reading, e
 	if s.err != nil {
 		return r, s.err
 	}
+
 	ctx, cancel := s.withTimeout(ctx, readTimeout)
 	defer cancel()
+
 	var keys []string
 	for _, key := range watched {
 		classid, objid, objsubid := key.Columns()
 		keys = append(keys, fmt.Sprintf("('%d'::oid, '%d'::oid, '%d'::int2)", classid, objid, objsubid))
 	}
+
 	class, _, subid := lockkey.BackgroundLeader().Columns()
 	r.entries, err = query[entry](ctx, s, fmt.Sprintf(locksSQL, strings.Join(keys, ", "), class, subid, maxLocks))
 	if err != nil {
 		return r, err
 	}
+
 	r.holders = make(map[string]status.Holder)
 	for i, e := range r.entries {
 		r.entries[i].key, err = lockkey.FromColumns(e.Classid, e.Objid, e.Objsubid)
@@ -103,6 +107,7 @@ func (s *session) read(ctx context.Context, watched []lockkey.Key) (r reading, e
 		r.holders[e.Owner] = status.Holder{PID: e.PID}
 		r.omitted = e.Total - len(r.entries)
 	}
+
 	if err := r.addSessions(ctx, s); err != nil {
 		return r, err
 	}
@@ -127,11 +132,13 @@ func (r *reading) addSessions(ctx context.Context, s *session) error {
 	if len(pids) == 0 {
 		return nil
 	}
+
 	sessions, err := queryRoles[status.Holder](ctx, s, fmt.Sprintf(sessionsSQL, strings.Join(pids, ",")))
 	if s.isRefusal(err) {
 		r.hidden = append(r.hidden, "the role sees only the PID of holders: grant it EXECUTE on pg_stat_get_activity")
 		return nil
 	}
+
 	for _, holder := range sessions {
 		r.holders[fmt.Sprint(holder.PID)] = holder
 	}
@@ -139,6 +146,7 @@ func (r *reading) addSessions(ctx context.Context, s *session) error {
 		r.hidden = append(r.hidden, "the role sees all locks, but not the CLIENT, BACKEND START and HEARTBEAT AGE of "+
 			"other roles: "+status.GrantStats)
 	}
+
 	return err
 }
 
@@ -159,6 +167,7 @@ func (r *reading) addPrepared(ctx context.Context, s *session) error {
 	if len(xids) == 0 {
 		return nil
 	}
+
 	transactions, err := queryRoles[struct {
 		XID          uint32
 		GID, Rolname string
@@ -167,9 +176,11 @@ func (r *reading) addPrepared(ctx context.Context, s *session) error {
 		r.hidden = append(r.hidden, "the role cannot name prepared transactions: grant it EXECUTE on pg_prepared_xact")
 		return nil
 	}
+
 	for _, t := range transactions {
 		name := "prepared transaction '" + strings.ReplaceAll(t.GID, "'", "''") + "'"
 		r.holders[owners[t.XID]] = status.Holder{Visible: true, ApplicationName: &name, Usename: &t.Rolname}
 	}
+
 	return err
 }

@@ -23,10 +23,12 @@ func (r *readers) offer(s *session) {
 func (r *readers) choose(s *session) (spare *session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	other := r.byServer[s.server]
 	if other != nil && betterReader(other, s) < 0 {
 		return s
 	}
+
 	if s.server != "" {
 		r.byServer[s.server] = s
 	}

@@ -50,13 +50,16 @@ const (
 func (s *session) openInTurn(ctx context.Context, queue *logins, chosen *readers) error {
 	waiting, cancel := s.withTimeout(ctx, lockwatch.DefaultPollTimeout)
 	defer cancel()
+
 	base, err := s.Source.Connector(waiting)()
 	if err != nil {
 		return withCause(waiting, err)
 	}
+
 	done := queue.await(waiting, address{base.Host, base.Port})
 	defer done()
 	defer chosen.offer(s)
+
 	return s.open(ctx, base.Config.Copy())
 }
 
@@ -72,14 +75,17 @@ func withCause(ctx context.Context, err error) error {
 func (s *session) open(ctx context.Context, settings *pgconn.Config) error {
 	ctx, cancel := s.withTimeout(ctx, lockwatch.DefaultPollTimeout)
 	defer cancel()
+
 	if err := s.connect(ctx, settings); err != nil {
 		return withCause(ctx, err)
 	}
+
 	found, err := query[facts](ctx, s, factsSQL)
 	if err != nil || len(found) != 1 {
 		return cmp.Or(err, errInvalidResponse)
 	}
 	s.facts = found[0]
+
 	servers, err := query[struct{ ID string }](ctx, s, serverSQL)
 	if len(servers) == 1 {
 		s.server = servers[0].ID
@@ -87,6 +93,7 @@ func (s *session) open(ctx context.Context, settings *pgconn.Config) error {
 	if s.isRefusal(err) {
 		return nil
 	}
+
 	return err
 }
 
@@ -141,12 +148,14 @@ func query[Row any](ctx context.Context, s *session, sql string) ([]Row, error) 
 	if len(result.Rows) > maxLocks {
 		return nil, errInvalidResponse
 	}
+
 	rows := make([]Row, len(result.Rows))
 	for i, values := range result.Rows {
 		if len(values) != 1 || json.Unmarshal(values[0], &rows[i]) != nil {
 			return nil, errInvalidResponse
 		}
 	}
+
 	return rows, nil
 }
 

@@ -31,6 +31,7 @@ func (c *Changes) Update(target string, locks []Lock) (changed []Lock, removed [
 	last := c.last[target]
 	current := make(map[lockID]string)
 	isWatched := make(map[string]bool)
+
 	for _, lock := range locks {
 		id := lockID{lock.Lock, lock.Datname}
 		current[id] = lock.String()
@@ -39,6 +40,7 @@ func (c *Changes) Update(target string, locks []Lock) (changed []Lock, removed [
 			changed = append(changed, lock)
 		}
 	}
+
 	for id := range last {
 		if _, there := current[id]; there || id.datname == "" && isWatched[id.lock] {
 			continue
@@ -52,6 +54,7 @@ func (c *Changes) Update(target string, locks []Lock) (changed []Lock, removed [
 	slices.SortFunc(removed, func(a, b Removed) int {
 		return cmp.Or(cmp.Compare(a.Lock, b.Lock), cmp.Compare(a.Datname, b.Datname))
 	})
+
 	if c.last == nil {
 		c.last = make(map[string]map[lockID]string)
 	}
@@ -59,5 +62,6 @@ func (c *Changes) Update(target string, locks []Lock) (changed []Lock, removed [
 	if len(current) == 0 {
 		delete(c.last, target)
 	}
+
 	return changed, removed
 }

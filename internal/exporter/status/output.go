@@ -65,6 +65,7 @@ func (l Lock) String() string {
 	case l.Holder == nil:
 		return name + ": held by nobody"
 	}
+
 	text := name + ": held by " + l.Holder.String()
 	if l.Doubt != "" && l.Doubt != lockwatch.VerdictPrepared { // a prepared transaction already says what it is
 		text += " (" + l.Word() + ")"
@@ -72,5 +73,6 @@ func (l Lock) String() string {
 	if l.Unverified != "" {
 		text += " (unverified without " + string(l.Unverified) + ")"
 	}
+
 	return text
 }

@@ -61,8 +61,10 @@ func (t Term) Judge() (Kind, []history.Gap) {
 			e.Gaps = []history.Gap{{Start: t.Start, End: t.Start.Add(length), Cause: cause}}
 		}
 	}
+
 	past := Timeline{Now: e.Until().Add(1)}
 	past.paintTerm(&e, &lockwatch.LockState{}, 0)
+
 	isDoubt := func(g history.Gap) bool {
 		return !g.Start.Before(t.Start) && (t.End == nil || g.Start.Before(*t.End)) &&
 			newPeriod(g.Start, g.End, g.Cause, "").Kind == Gap
@@ -111,6 +113,7 @@ func CurrentTerms(targets []Target) TermSet {
 			}
 		}
 	}
+
 	return terms
 }
 
@@ -134,6 +137,7 @@ func (p TermSet) newTerm(e history.Entry) Term {
 		End:     optionalTime(e.End),
 		Ongoing: current != nil && e.End.IsZero() && (e.Term.ID() == current.ID() || e.Is(current)),
 	}
+
 	if e.Gaps != nil {
 		term.Gaps = new(e.Gaps)
 	}

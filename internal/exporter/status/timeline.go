@@ -44,18 +44,21 @@ func NewTimeline(lock Lock, s lockwatch.Snapshot, terms []history.Entry, now tim
 	if lock.Datname == "" && len(terms) > 0 {
 		lock.Datname = terms[0].Datname
 	}
+
 	var state lockwatch.LockState
 	for _, candidate := range s.Locks {
 		if candidate.Lock == lock.Lock && candidate.Datname == lock.Datname {
 			state = candidate
 		}
 	}
+
 	var skew time.Duration // by which the server's clock is ahead
 	if !state.Streak.End.IsZero() {
 		skew = state.Streak.End.Sub(state.SeenAt)
 	}
 	t := Timeline{Now: now.Add(skew)}
 	slack := 3 * min(s.Interval, Inexact) // how far apart two polls can be for the time between them to count as seen
+
 	var last history.Entry
 	for _, e := range slices.Backward(terms) {
 		if e.Datname != lock.Datname {
@@ -67,10 +70,12 @@ func NewTimeline(lock Lock, s lockwatch.Snapshot, terms []history.Entry, now tim
 		t.paintTerm(&e, &state, slack)
 		last = e
 	}
+
 	if state.Known {
 		t.paintPresent(&last, &state, deref(lock.LeaderlessSince).Add(skew))
 	}
 	t.fill(slack)
+
 	for _, p := range t.Periods {
 		switch {
 		case p.Kind == Led:
@@ -79,6 +84,7 @@ func NewTimeline(lock Lock, s lockwatch.Snapshot, terms []history.Entry, now tim
 			t.LastLeader = ""
 		}
 	}
+
 	return t
 }
 
@@ -92,10 +98,12 @@ func (t *Timeline) paintTerm(e *history.Entry, state *lockwatch.LockState, slack
 	if len(e.Gaps) == 0 && state.Verdict != lockwatch.VerdictSilent {
 		end = later(end, e.Start.Add(1)) // a holder that only one poll saw is still the last leader
 	}
+
 	if e.Gaps == nil {
 		t.paint(newPeriod(e.Start, end, history.Presume(&e.Term, state), holder))
 		return
 	}
+
 	t.paint(newPeriod(e.Start, end, "", holder))
 	for _, gap := range e.Gaps {
 		if gap.Cause == history.Unknown {
@@ -117,6 +125,7 @@ func (t *Timeline) paintPresent(last *history.Entry, state *lockwatch.LockState,
 	if last.Gaps == nil && !state.Verdict.Leads() {
 		from = leaderlessSince
 	}
+
 	t.paint(newPeriod(from, t.Now, history.CauseOf(state), holder))
 }
 
@@ -151,8 +160,10 @@ func (t *Timeline) paint(p Period) {
 	if !p.From.Before(p.To) {
 		return
 	}
+
 	first := sort.Search(len(t.Periods), func(i int) bool { return t.Periods[i].To.After(p.From) })
 	end := sort.Search(len(t.Periods), func(i int) bool { return !t.Periods[i].From.Before(p.To) })
+
 	parts := []Period{p}
 	if first < end {
 		if before := t.Periods[first]; before.From.Before(p.From) {
@@ -164,6 +175,7 @@ func (t *Timeline) paint(p Period) {
 			parts = append(parts, after)
 		}
 	}
+
 	t.Periods = slices.Replace(t.Periods, first, end, parts...)
 }
 
@@ -178,6 +190,7 @@ func (t *Timeline) fill(slack time.Duration) {
 			filled = append(filled, p)
 		}
 	}
+
 	for i, p := range t.Periods {
 		if i > 0 {
 			hole := Period{From: t.Periods[i-1].To, To: p.From, Kind: Handover}
@@ -188,9 +201,11 @@ func (t *Timeline) fill(slack time.Duration) {
 		}
 		add(p)
 	}
+
 	if n := len(filled); n > 0 {
 		add(Period{From: filled[n-1].To, To: t.Now, Kind: Unseen})
 	}
+
 	t.Periods = filled
 }
 
@@ -208,5 +223,6 @@ func (t Timeline) Leaderless() (length time.Duration, isExact bool) {
 			since = p.From
 		}
 	}
+
 	return t.Now.Sub(since), false
 }

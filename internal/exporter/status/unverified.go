@@ -11,6 +11,7 @@ func (l Lock) WhyUnverified() string {
 	if l.Unverified == "" {
 		return ""
 	}
+
 	repair := GrantStats
 	switch l.Unverified {
 	case lockwatch.MissingFunction:
@@ -19,6 +20,7 @@ func (l Lock) WhyUnverified() string {
 		repair = "turn on " + string(l.Unverified) + " for the holder's session"
 	case lockwatch.MissingRole:
 	}
+
 	return l.Holder.Name() + " is unverified, because the exporter sees neither its statements nor the lock of a " +
 		"term: " + repair
 }

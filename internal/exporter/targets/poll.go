@@ -16,6 +16,7 @@ import (
 func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) []status.Lock {
 	all := cfg.targets(file)
 	found := make([][]status.Lock, len(all))
+
 	var polling sync.WaitGroup
 	for i, t := range all {
 		polling.Go(func() {
@@ -25,6 +26,7 @@ func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) 
 		})
 	}
 	polling.Wait()
+
 	return slices.Concat(found...)
 }
 
@@ -36,6 +38,7 @@ func Watch(
 ) error {
 	watching, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	var polling sync.WaitGroup
 	for _, t := range cfg.targets(file) {
 		onSnapshot := func(s lockwatch.Snapshot) {
@@ -47,6 +50,7 @@ func Watch(
 		polling.Go(func() { _ = watcher.Run(watching) }) // always nil
 	}
 	polling.Wait()
+
 	if ctx.Err() != nil {
 		return nil
 	}

@@ -62,6 +62,7 @@ func Start(ctx context.Context, cfg Config, terms *history.Store, logger *slog.L
 			Help: "When the configuration was last loaded.",
 		}),
 	}
+
 	err := s.load(ctx)
 	return s, err
 }
@@ -83,12 +84,14 @@ func (s *Set) Reload(ctx context.Context) error {
 func (s *Set) load(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	file, err := config.Load(s.cfg.File)
 	if err != nil {
 		s.reloadSucceeded.Set(0)
 		return err
 	}
 	s.warn(ctx, file)
+
 	next := make(map[string]*runningTarget)
 	var added []*runningTarget
 	for _, t := range s.cfg.targets(file) {
@@ -99,20 +102,25 @@ func (s *Set) load(ctx context.Context) error {
 		}
 		next[t.Name] = r
 	}
+
 	maps.DeleteFunc(s.running, func(name string, r *runningTarget) bool { return next[name] == r })
 	stop(s.running) // the removed and changed targets
 	s.running = next
+
 	for _, r := range added {
 		s.resumeWatcher(r)
 	}
+
 	s.reloadSucceeded.Set(1)
 	s.reloadedAt.SetToCurrentTime()
 	s.publish()
+
 	for _, r := range added {
 		s.logger.InfoContext(ctx, "watching",
 			slog.String("target", r.target.Name), slog.Int("locks", len(r.target.Locks)))
 		go r.run()
 	}
+
 	return nil
 }
 
@@ -122,12 +130,14 @@ func (s *Set) warn(ctx context.Context, file config.Config) {
 		s.logger.WarnContext(ctx, "ignoring environment variables",
 			slog.String("used", file.Origin), slog.String("ignored", strings.Join(file.IgnoredVariables, ", ")))
 	}
+
 	for _, warning := range file.Warnings {
 		s.logger.WarnContext(ctx, "check the key of a lock", slog.String("reason", warning))
 	}
 	for _, warning := range s.cfg.Overrides(file) {
 		s.logger.WarnContext(ctx, "ignoring a key of the file", slog.String("reason", warning))
 	}
+
 	for _, t := range file.Targets {
 		if keys := t.Source.IgnoredKeys(); len(keys) > 0 {
 			s.logger.WarnContext(ctx, "ignoring keys of the connection string",
@@ -145,6 +155,7 @@ func (s *Set) warn(ctx context.Context, file config.Config) {
 func (s *Set) resumeWatcher(r *runningTarget) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
+
 	r.watcher = r.target.newWatcher(ctx, lockwatch.Config{
 		Resume: s.history.OpenTerms(r.target.Name),
 		OnSnapshot: func(snapshot lockwatch.Snapshot) {
@@ -156,10 +167,12 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 		},
 		Logger: s.logger,
 	})
+
 	r.jobs = r.target.newReader(ctx, jobs.Config{
 		Snapshot: r.watcher.Snapshot, WasHeld: r.target.statusTarget(s.history.WasHeld).WasHeld,
 		Slots: s.slots, Logger: s.logger,
 	})
+
 	r.run = func() {
 		defer close(r.done)
 		_ = r.watcher.Run(ctx) // always nil
@@ -182,6 +195,7 @@ func (s *Set) publish() {
 	targets := []status.Target{}
 	var collected []collector.Target
 	var readers []*jobs.Reader
+
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
 		r := s.running[name]
 		t := r.target.statusTarget(s.history.WasHeld)
@@ -192,6 +206,7 @@ func (s *Set) publish() {
 			readers = append(readers, r.jobs)
 		}
 	}
+
 	s.readers.Store(&readers)
 	s.noteRemoved(s.targets.Swap(&targets))
 	s.metrics.Store(collector.New(collected))

@@ -65,6 +65,7 @@ func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch
 	cfg.MaxDutyCycle = t.options.MaxDutyCycle
 	cfg.CheckInterval = t.checkInterval
 	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))
+
 	w, err := lockwatch.New(cfg)
 	if err != nil {
 		panic(err) // package config rejects everything that lockwatch rejects
@@ -76,6 +77,7 @@ func (t target) newWatcher(ctx context.Context, cfg lockwatch.Config) *lockwatch
 func (t target) pollConnector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 	connector := t.Source.Connector(ctx)
 	limit := cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
+
 	return func() (*pgx.ConnConfig, error) {
 		begin := time.Now()
 		settings, err := connector()
@@ -94,12 +96,15 @@ func (t target) newReader(ctx context.Context, cfg jobs.Config) *jobs.Reader {
 	cfg.Labels = t.Labels
 	cfg.Locks = t.Locks
 	cfg.ConnConfig = t.Source.Connector(ctx)
+
 	cfg.Database = t.JobsDatabase()
 	cfg.IsNamed = t.Jobs.Database != ""
 	cfg.Schema = t.Jobs.Schema
+
 	cfg.PollInterval = cmp.Or(t.options.PollInterval, lockwatch.DefaultPollInterval)
 	cfg.Timeout = cmp.Or(t.options.PollTimeout, lockwatch.DefaultPollTimeout)
 	cfg.Logger = cfg.Logger.With(slog.String("target", t.Name))
+
 	return jobs.NewReader(ctx, cfg)
 }
 

@@ -37,6 +37,7 @@ type (
 func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q history.Query) (TermsResponse, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, clientTimeout, fmt.Errorf("no answer within %v", clientTimeout))
 	defer cancel()
+
 	address := exporter.JoinPath("api/v1/terms")
 	values := url.Values{"limit": {strconv.Itoa(q.Limit)}}
 	for name, value := range map[string]string{
@@ -55,6 +56,7 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		values.Set("gaps", "true")
 	}
 	address.RawQuery = values.Encode()
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
 	if err != nil {
 		return TermsResponse{}, err
@@ -63,6 +65,7 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		password, _ := login.Password()
 		request.SetBasicAuth(login.Username(), password)
 	}
+
 	response, err := client.Do(request)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -71,10 +74,12 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		return TermsResponse{}, err
 	}
 	defer response.Body.Close()
+
 	decoder := json.NewDecoder(io.LimitReader(response.Body, int64(q.Limit)*maxTermBytes))
 	if response.StatusCode != http.StatusOK {
 		return TermsResponse{}, refusal(response, decoder, q)
 	}
+
 	var page struct {
 		Terms [status.MaxTerms]*Term // the decoder ignores further elements of an array, but would let a slice grow
 		Next  string
@@ -82,12 +87,14 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	if err := decoder.Decode(&page); err != nil {
 		return TermsResponse{}, fmt.Errorf("not a response of leader-exporter: %w", err)
 	}
+
 	terms := TermsResponse{Next: page.Next}
 	for _, term := range page.Terms[:q.Limit] {
 		if term != nil {
 			terms.Terms = append(terms.Terms, *term)
 		}
 	}
+
 	return terms, nil
 }
 
@@ -99,10 +106,12 @@ func refusal(response *http.Response, decoder *json.Decoder, q history.Query) er
 	} else if response.StatusCode == http.StatusBadRequest && response.TLS == nil {
 		hint = "if the exporter uses TLS, set --url to https://…"
 	}
+
 	var problem Problem
 	_ = decoder.Decode(&problem)                                       // another server may not return JSON
 	if q.Gaps && strings.HasPrefix(problem.Error, "parameter gaps:") { // every earlier release refuses it
 		problem.Error = "this exporter is too old for --gaps: upgrade it, or read its file with --history.path"
 	}
+
 	return fmt.Errorf("%s: %s", response.Status, cmp.Or(problem.Error, hint))
 }

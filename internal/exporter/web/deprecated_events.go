@@ -53,18 +53,23 @@ func (e *Events) Note(target status.Target, s lockwatch.Snapshot) {
 	if !e.isActive.Load() {
 		return
 	}
+
 	var page history.Page
 	for _, term := range s.Changes {
 		page.Terms = append(page.Terms, history.Entry{Target: target.Name, Term: term})
 	}
+
 	target.Snapshot = func() lockwatch.Snapshot { return s }
 	terms := status.NewTermsResponse(page, []status.Target{target}).Terms
 	locks := target.LockStates(s)
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.noted != nil {
 		e.noted[target.Name] = true
 	}
+
 	changed, removed := e.changes.Update(target.Name, locks)
 	for _, t := range terms {
 		e.add(event{t.Target, t.Datname, t.Lock, eventText("term", t)})
@@ -107,12 +112,15 @@ func (e *Events) add(next event) {
 func (e *Events) activate(targets func() []status.Target) {
 	e.start.Do(func() {
 		e.isActive.Store(true)
+
 		states := make(map[string][]status.Lock)
 		for _, target := range targets() {
 			states[target.Name] = target.LockStates(target.Snapshot())
 		}
+
 		e.mu.Lock()
 		defer e.mu.Unlock()
+
 		for target, locks := range states {
 			if !e.noted[target] {
 				e.changes.Update(target, locks)

@@ -31,18 +31,21 @@ func (h *handler) handleEvents(mux *http.ServeMux, pages semaphore) {
 			writeError(w, http.StatusBadRequest, err)
 			return
 		}
+
 		if h.cfg.Events == nil || !h.cfg.Events.admit() {
 			w.Header().Set("Retry-After", "5")
 			writeError(w, http.StatusServiceUnavailable, errors.New("too many streams, or the exporter is stopping"))
 			return
 		}
 		defer func() { <-h.cfg.Events.streams }()
+
 		w.Header().Set("Content-Type", "text/event-stream")
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Accel-Buffering", "no") // for nginx
 		if r.Method == http.MethodHead {
 			return
 		}
+
 		s := &stream{events: h.cfg.Events, w: w, filter: filter}
 		s.begin(r.Header.Get("Last-Event-ID"), h.cfg.Targets, pages)
 		s.follow(r.Context())
@@ -80,12 +83,14 @@ type stream struct {
 func (s *stream) begin(lastID string, targets func() []status.Target, turn semaphore) {
 	_ = http.NewResponseController(s.w).SetReadDeadline(time.Time{}) // the server's timeout would end the stream
 	s.events.activate(targets)
+
 	var found bool
 	s.position, found = s.events.find(lastID)
 	if found {
 		s.write(": resumed\n\n")
 		return
 	}
+
 	s.send(event{text: eventText("reset", struct{}{})})
 	for _, target := range targets() {
 		if s.err == nil && matches(s.filter.Get("target"), target.Name) {
@@ -109,12 +114,14 @@ func stateEvents(target status.Target, turn semaphore) (events []event) {
 func (s *stream) follow(ctx context.Context) {
 	heartbeat := time.NewTicker(heartbeatInterval)
 	defer heartbeat.Stop()
+
 	for s.err == nil {
 		events, added := s.events.after(s.position)
 		if added == nil {
 			s.err = errBehind
 			return
 		}
+
 		for _, e := range events {
 			s.position++
 			s.send(e)
@@ -122,6 +129,7 @@ func (s *stream) follow(ctx context.Context) {
 		if len(events) > 0 {
 			continue
 		}
+
 		select {
 		case <-added:
 		case <-heartbeat.C:
@@ -145,9 +153,11 @@ func (s *stream) write(text string) {
 	if s.err != nil {
 		return
 	}
+
 	control := http.NewResponseController(s.w)
 	_ = control.SetWriteDeadline(time.Now().Add(sendTimeout))
 	_, err := io.WriteString(s.w, text)
+
 	s.err = errors.Join(err, control.Flush())
 	if s.err == nil {
 		_ = control.SetWriteDeadline(time.Time{}) // with HTTP/2, it would also end a quiet stream

@@ -47,11 +47,13 @@ func (h *handler) locks(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err)
 		return
 	}
+
 	response := LocksResponse{Locks: []status.Lock{}, Targets: []status.TargetState{}}
 	for _, target := range h.cfg.Targets() {
 		if !matches(names.Get("target"), target.Name) {
 			continue
 		}
+
 		s := target.Snapshot()
 		response.Targets = append(response.Targets, target.State(s))
 		for _, lock := range target.LockStates(s) {
@@ -62,6 +64,7 @@ func (h *handler) locks(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
+
 	writeJSON(w, response)
 }
 
@@ -71,6 +74,7 @@ func (h *handler) terms(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err)
 		return
 	}
+
 	page, err := h.cfg.History.Terms(query)
 	switch {
 	case errors.Is(err, history.ErrBadCursor):
@@ -84,6 +88,7 @@ func (h *handler) terms(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusInternalServerError, errors.New("cannot read the history, see the log"))
 		return
 	}
+
 	writeJSON(w, status.NewTermsResponse(page, h.cfg.Targets()))
 }
 
@@ -93,10 +98,12 @@ func termsQuery(raw string) (history.Query, error) {
 	if err != nil {
 		return history.Query{}, err
 	}
+
 	q := history.Query{
 		Target: values.Get("target"), Datname: values.Get("datname"), Lock: values.Get("lock"), Cursor: values.Get("cursor"),
 	}
 	var problems []error
+
 	for name, bound := range map[string]*time.Time{"from": &q.From, "to": &q.To} {
 		if text := values.Get(name); text != "" {
 			*bound, err = time.Parse(time.RFC3339Nano, text)
@@ -106,11 +113,13 @@ func termsQuery(raw string) (history.Query, error) {
 			}
 		}
 	}
+
 	text := values.Get("gaps")
 	q.Gaps = text == "true"
 	if !q.Gaps && text != "false" && text != "" {
 		problems = append(problems, fmt.Errorf("parameter gaps: %.40q is neither true nor false", text))
 	}
+
 	if text := values.Get("limit"); text != "" {
 		q.Limit, err = strconv.Atoi(text)
 		if err != nil || q.Limit < 1 || q.Limit > status.MaxTerms {
@@ -118,6 +127,7 @@ func termsQuery(raw string) (history.Query, error) {
 				text, status.MaxTerms))
 		}
 	}
+
 	return q, errors.Join(problems...)
 }
 
@@ -133,6 +143,7 @@ func parseQuery(raw string, known ...string) (url.Values, error) {
 		if err != nil {
 			problems = append(problems, fmt.Errorf("query: %.40q: %w", pair, err))
 		}
+
 		for name, given := range one {
 			switch {
 			case !slices.Contains(known, name):
@@ -143,10 +154,12 @@ func parseQuery(raw string, known ...string) (url.Values, error) {
 			}
 			values[name] = given
 		}
+
 		if len(problems) >= maxProblems {
 			break
 		}
 	}
+
 	return values, errors.Join(problems...)
 }
 

@@ -43,6 +43,7 @@ func newHeadline(lock status.Lock, s lockwatch.Snapshot, terms []Term, past stat
 		h = headline{Tone: toneBad, Who: "Nobody leads"}
 		h.When = ", for " + atLeast(isExact) + status.Duration(length.Seconds())
 	}
+
 	if past.LastLeader != "" {
 		h.When += "; last: " + past.LastLeader
 	}
@@ -61,6 +62,7 @@ func leaderHeadline(lock status.Lock, terms []Term, past status.Timeline) headli
 	if lock.Holder.TermStart == nil {
 		return h
 	}
+
 	start := *lock.Holder.TermStart
 	isExact := false
 	if len(terms) > 0 && terms[0].Ongoing {
@@ -73,6 +75,7 @@ func leaderHeadline(lock status.Lock, terms []Term, past status.Timeline) headli
 			isExact = true
 		}
 	}
+
 	h.When = ", for " + atLeast(isExact) + age(past.Now, start)
 	return h
 }
@@ -92,6 +95,7 @@ func summary(rows []lockRow) string {
 	if len(rows) == 1 {
 		return rows[0].Headline.Who
 	}
+
 	led := 0
 	unverified := 0
 	for _, row := range rows {
@@ -102,6 +106,7 @@ func summary(rows []lockRow) string {
 			unverified++
 		}
 	}
+
 	text := fmt.Sprintf("%d of %d locks have a leader", led, len(rows))
 	if unverified > 0 {
 		text += fmt.Sprintf(", %d unverified", unverified)

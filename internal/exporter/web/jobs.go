@@ -48,6 +48,7 @@ func (h *handler) jobs(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err)
 		return
 	}
+
 	response := JobsResponse{Jobs: []jobs.Job{}, Problems: []jobs.Problem{}}
 	for _, reader := range h.readers(names) {
 		list := reader.List()
@@ -62,6 +63,7 @@ func (h *handler) jobs(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
+
 	jobs.Sort(response.Jobs)
 	writeJSON(w, response)
 }

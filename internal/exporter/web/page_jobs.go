@@ -41,6 +41,7 @@ func (p *page) addJobs(readers []*jobs.Reader) {
 		for _, problem := range list.Problems {
 			p.addJobsProblem(problem)
 		}
+
 		for _, job := range list.Jobs {
 			e := election{job.Target, job.Datname, job.Key}
 			if tables[e] == nil {
@@ -50,16 +51,19 @@ func (p *page) addJobs(readers []*jobs.Reader) {
 			tables[e].Jobs = append(tables[e].Jobs, job)
 		}
 	}
+
 	for _, table := range tables {
 		table.rows = max(minTableJobs, min(maxTableJobs, maxPageJobs/len(tables)))
 		p.troubledJobs += table.troubled()
 	}
+
 	for i := range p.Locks {
 		row := &p.Locks[i]
 		e := election{row.Target, row.Datname, row.Key}
 		row.Jobs = tables[e]
 		delete(tables, e)
 	}
+
 	const most = 20 // the owner of the table decides how many elections it has
 	for _, e := range order {
 		switch {
@@ -83,6 +87,7 @@ func (p *page) addJobsProblem(problem jobs.Problem) {
 	if i < 0 || problem.Kind == jobs.Vague {
 		return
 	}
+
 	if notes := &p.Locks[i].JobNotes; len(notes.Shown) < most {
 		notes.Shown = append(notes.Shown, problem)
 	} else {
@@ -154,6 +159,7 @@ func (t *jobTable) Counts() string {
 			states = append(states, job.State)
 		}
 	}
+
 	var parts []string
 	for _, state := range states {
 		parts = append(parts, fmt.Sprint(count[state], " ", state))

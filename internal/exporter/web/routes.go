@@ -50,9 +50,11 @@ type handler struct {
 func New(cfg Config) http.Handler {
 	h := &handler{cfg: cfg, template: sync.OnceValue(newPageTemplate)}
 	pages := make(semaphore, 1) // one at a time, so that scrapes get the other processors
+
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", h.withJobs(pagePatience, pages.limit(http.HandlerFunc(h.statusPage))))
 	mux.Handle("GET /static/{file}", pages.limit(http.StripPrefix("/static/", staticFiles())))
+
 	for path, handler := range map[string]http.HandlerFunc{
 		"/api/v1/locks":        h.locks,
 		"/api/v1/terms":        h.terms,
@@ -65,7 +67,9 @@ func New(cfg Config) http.Handler {
 	mux.HandleFunc("/api/v1/jobs", methodNotAllowed)
 	h.handleEvents(mux, pages)
 	mux.HandleFunc("/api/", notFound)
+
 	mux.Handle("GET /metrics", make(semaphore, runtime.GOMAXPROCS(0)).limit(newMetricsHandler(cfg)))
+
 	// If the process can answer, it has loaded its configuration. Neither check depends on a database.
 	mux.HandleFunc("GET /-/healthy", staticText("leader-exporter is healthy.\n"))
 	mux.HandleFunc("GET /-/ready", staticText("leader-exporter is ready.\n"))
@@ -73,6 +77,7 @@ func New(cfg Config) http.Handler {
 	if cfg.Pprof {
 		handlePprof(mux)
 	}
+
 	sameSite := http.NewCrossOriginProtection().Handler(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -138,6 +143,7 @@ func newMetricsHandler(cfg Config) http.Handler {
 			return 1
 		}),
 	)
+
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{
 		ErrorLog:          slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelError),
 		ErrorHandling:     promhttp.ContinueOnError,
@@ -153,10 +159,12 @@ func (h *handler) reload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, off, http.StatusForbidden)
 		return
 	}
+
 	if err := h.cfg.Reload(r.Context()); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
+
 	staticText("configuration reloaded\n")(w, r)
 }
 

@@ -31,8 +31,10 @@ func newTimeline(periods []status.Period, from, now time.Time) timeline {
 	if len(periods) == 0 {
 		return timeline{}
 	}
+
 	end := periods[len(periods)-1].To // now, by the server's clock
 	from = end.Add(from.Sub(now))
+
 	for i, p := range periods {
 		if p.To.After(from) && p.Kind != status.Unseen {
 			if p.From.After(from) {
@@ -41,6 +43,7 @@ func newTimeline(periods []status.Period, from, now time.Time) timeline {
 			return timeline{From: from, To: end, Periods: periods[i:]}
 		}
 	}
+
 	return timeline{}
 }
 
@@ -73,6 +76,7 @@ func (t timeline) Bars() []bar {
 		case status.Handover: // the background shows it
 		}
 	}
+
 	return append(bars, gaps...) // last, so that no other bar hides them
 }
 
@@ -86,6 +90,7 @@ func (t timeline) newBar(p status.Period, class, title string) bar {
 	case status.Unseen:
 		height = 6
 	}
+
 	width := max(t.x(p.To)-t.x(p.From), least)
 	x := min(t.x(p.From), timelineWidth-width)
 	return bar{
