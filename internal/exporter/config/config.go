@@ -250,13 +250,7 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 		},
 		"key": func(n *yaml.Node, at string) {
 			hasKey = true
-			text := d.setting(n, at)
-			key, err := lockkey.Parse(text)
-			if err != nil {
-				d.problem(n, "%s: %v", at, err)
-			}
-			l.Key = key
-			d.warnings = append(d.warnings, keyWarnings(d.location(n, at), text)...)
+			l.Key = d.lockKey(n, at)
 		},
 		"election": func(n *yaml.Node, at string) {
 			lock, err := lockOf(d.setting(n, at))
@@ -302,6 +296,18 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 	}
 
 	return l
+}
+
+// lockKey reads the key of a lock, and warns if it may be a mistake.
+func (d *decoder) lockKey(n *yaml.Node, at string) lockkey.Key {
+	text := d.setting(n, at)
+	key, err := lockkey.Parse(text)
+	if err != nil {
+		d.problem(n, "%s: %v", at, err)
+	}
+
+	d.warnings = append(d.warnings, keyWarnings(d.location(n, at), text)...)
+	return key
 }
 
 // shortHexadecimal matches a pair whose first value looks like a hexadecimal number, but is four ASCII characters.

@@ -39,23 +39,7 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	defer cancel()
 
 	address := exporter.JoinPath("api/v1/terms")
-	values := url.Values{"limit": {strconv.Itoa(q.Limit)}}
-	for name, value := range map[string]string{
-		"target": q.Target, "datname": q.Datname, "lock": q.Lock, "cursor": q.Cursor,
-	} {
-		if value != "" {
-			values.Set(name, value)
-		}
-	}
-	for name, at := range map[string]time.Time{"from": q.From, "to": q.To} {
-		if !at.IsZero() {
-			values.Set(name, at.UTC().Format(time.RFC3339Nano))
-		}
-	}
-	if q.Gaps {
-		values.Set("gaps", "true")
-	}
-	address.RawQuery = values.Encode()
+	address.RawQuery = encodeQuery(q)
 
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
 	if err != nil {
@@ -96,6 +80,28 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	}
 
 	return terms, nil
+}
+
+// encodeQuery returns the parameters of /api/v1/terms for a query.
+func encodeQuery(q history.Query) string {
+	values := url.Values{"limit": {strconv.Itoa(q.Limit)}}
+	for name, value := range map[string]string{
+		"target": q.Target, "datname": q.Datname, "lock": q.Lock, "cursor": q.Cursor,
+	} {
+		if value != "" {
+			values.Set(name, value)
+		}
+	}
+	for name, at := range map[string]time.Time{"from": q.From, "to": q.To} {
+		if !at.IsZero() {
+			values.Set(name, at.UTC().Format(time.RFC3339Nano))
+		}
+	}
+	if q.Gaps {
+		values.Set("gaps", "true")
+	}
+
+	return values.Encode()
 }
 
 // refusal explains a response whose status is not 200. The decoder reads its body.
