@@ -126,8 +126,11 @@ func (w *Watcher) publish(next Snapshot, took time.Duration) {
 		next.LastSuccess = next.At
 	}
 
-	if w.conn != nil && w.follower.schedule(next.Interval, w.locks.hasLostLeader()) {
-		next.followTime = w.cfg.followTimeout()
+	if w.conn != nil {
+		isDue := w.follower.schedule(next.Interval, w.locks.hasLostLeader())
+		if isDue {
+			next.followTime = w.cfg.followTimeout()
+		}
 	}
 	next.validity = staleAfter*w.cfg.PollInterval + next.lastPollTime
 

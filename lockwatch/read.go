@@ -51,8 +51,11 @@ func (w *Watcher) queryOnce(ctx context.Context) (got pollResult, err error) {
 	}
 
 	got, err = parseResult(result.Rows)
-	if err == nil && !w.conn.answeredBy(got.backendPID) {
-		w.transitions.warnPooler()
+	if err == nil {
+		isDirect := w.conn.answeredBy(got.backendPID)
+		if !isDirect {
+			w.transitions.warnPooler()
+		}
 	}
 
 	return got, err

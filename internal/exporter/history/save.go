@@ -162,8 +162,11 @@ func (s *Store) writeAll(entries []*record) error {
 		s.cfg.Logger.InfoContext(ctx, "history converted", file, slog.String("original", original))
 	case isFixed(err):
 		err = appendMissing(s.cfg.Path, entries)
-		if err == nil && !s.appendsOnly.Swap(true) {
-			s.cfg.Logger.WarnContext(ctx, "history cannot be replaced, so it keeps growing: make its folder writable", file)
+		if err == nil {
+			hasWarned := s.appendsOnly.Swap(true)
+			if !hasWarned {
+				s.cfg.Logger.WarnContext(ctx, "history cannot be replaced, so it keeps growing: make its folder writable", file)
+			}
 		}
 		return err
 	}
