@@ -58,6 +58,9 @@
 //     only at its Timeout.
 //   - It is unready while a function without [StayReady] is exhausted.
 //
+// Do not use [Runner.IsLeader] as a readiness probe, or the standbys get no requests. New replicas start as standbys,
+// so work that fails only on the leader does not stop a rollout. Only the alerts report it.
+//
 // # The pool
 //
 // CronTx jobs, calls with Boot, and leader.BeginFunc in background work queue for connections. Each starts when two

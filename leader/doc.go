@@ -59,8 +59,9 @@
 //   - [ErrNoTerm]: your function was not called. Pass the context of a term.
 //   - [ErrOtherDatabase]: use the database of the lock, or protect the write with the fence.
 //
-// To set the isolation level, use [BeginTxFunc]. At repeatable read, run any LOCK before your first query, savepoint or
-// call of tx.Conn. Each of them takes the snapshot, which would miss what others commit while you wait for the table.
+// To set the isolation level, use [BeginTxFunc], or run SET TRANSACTION as your first statement. At repeatable read,
+// run any LOCK before your first query, savepoint or call of tx.Conn. Each of them takes the snapshot, which would miss
+// what others commit while you wait for the table.
 //
 // # The fence
 //

@@ -12,7 +12,7 @@
 //
 // A second table has the last attempt of each job. [RunNow], [Pause], [Resume], [Skip] and [Remove] change a job.
 //
-// docs/schedule.md explains the usual cases, and docs/maintainers/rules.md the rare ones.
+// docs/schedule.md explains the usual cases, and docs/maintainers/rules.md has the exact rules.
 //
 // # Specs
 //
