@@ -17,8 +17,15 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// deployment has the URLs of an exporter, of the leader that it watches, and of a standby in another database.
-type deployment struct{ exporter, replica, standby string }
+// deployment has the URLs of an exporter, of the leader that it watches, of a standby in another database, and of the
+// leader's monitoring.
+type deployment struct{ exporter, replica, standby, prometheus, alertmanager string }
+
+// withAddresses replaces the placeholders in a recorded command line.
+func (d deployment) withAddresses(command string) string {
+	return strings.NewReplacer("URL", d.exporter, "PROMETHEUS", d.prometheus, "ALERTMANAGER", d.alertmanager).
+		Replace(command)
+}
 
 // deploy builds both commands, puts them and apidiff on the PATH, and starts them.
 func deploy(t *testing.T) deployment {
@@ -39,6 +46,7 @@ func deploy(t *testing.T) deployment {
 	await(t, d.exporter+"/metrics", `\nleader_job_last_success_timestamp_seconds{`)
 	await(t, d.replica+"/metrics", `\nplexsphere_background_loop_last_success_timestamp_seconds{.*} [1-9]`)
 	d.standby = serveStandby(t)
+	d.prometheus, d.alertmanager = serveMonitoring(t, d.replica)
 	return d
 }
 
@@ -104,7 +112,7 @@ func (d deployment) checkCommands(t *testing.T, release string) {
 		if strings.Contains(command, " jobs ") {
 			command = strings.Replace(command, "--datname=plexsphere", "--datname="+datname, 1)
 		}
-		run(t, folder, strings.Fields(strings.ReplaceAll(command, "URL", d.exporter))...)
+		run(t, folder, strings.Fields(d.withAddresses(command))...)
 	}
 }
 

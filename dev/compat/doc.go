@@ -12,9 +12,12 @@
 //	history, terms.jsonl   a history file, and what the command terms printed for it
 //	terms-gaps.jsonl       the same with --gaps; add it by hand
 //	locks.txt              the fields that the command locks printed as JSON, with their types; add it by hand
+//	doctor.txt             command lines of doctor with their exit codes, and then the JSON fields that they printed
 //	rules.yaml             the shipped alert rules; the first two releases lack this file
 //	schedule.sql           the tables of scheduled jobs; add it by hand, with pg_dump, when their format changes
 //	jobs.jsonl             what the command jobs printed for these tables; add it by hand too
+//
+// In a command line, PROMETHEUS and ALERTMANAGER stand for the addresses of these servers.
 //
 // docs/support.md gives each release its number. Its table names the folder in the column "commit".
 //

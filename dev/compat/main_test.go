@@ -40,12 +40,14 @@ func TestCompatWithEachRelease(t *testing.T) {
 			t.Run("schedule", func(t *testing.T) { checkSchedule(t, release) })
 			t.Run("jobs", func(t *testing.T) { checkJobs(t, release) })
 			t.Run("locks", func(t *testing.T) { checkLocks(t, release) })
+			t.Run("doctor", func(t *testing.T) { d.checkDoctor(t, release) })
 			t.Run("examples", func(t *testing.T) { checkExamples(t, release) })
 		})
 	}
 	t.Run("next", func(t *testing.T) {
 		d.checkCommands(t, today)
 		d.checkRoutes(t, today)
+		d.checkDoctor(t, today)
 		d.checkNothingIsUnlisted(t)
 		checkHistory(t, today)
 		if *add != "" { // otherwise the tests of the main module have run them

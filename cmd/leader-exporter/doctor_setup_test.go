@@ -1,0 +1,186 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/alerts"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
+	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"
+)
+
+// monitoring has the values of the variables in testdata/doctor.
+type monitoring map[string]string
+
+// startMonitoring runs the files in testdata/doctor, and returns what their pager gets. While isCut is true, the
+// exporter, GATED_STANDBY and Alertmanager refuse to be read.
+func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buffer) {
+	t.Helper()
+	held := pgtest.Database(t)
+	const lock = "SET application_name = 'api-1'; SELECT pg_advisory_lock(42)"
+	if _, err := held.Connect(t).Exec(t.Context(), lock); err != nil {
+		t.Fatal(err)
+	}
+
+	pages := new(syncbuf.Buffer)
+	m := monitoring{
+		"LEADER": serveGauge(t, "GAUGE 1"), "SECOND": serveGauge(t, "GAUGE 1"), "STANDBY": serveGauge(t, "GAUGE 0"),
+		"DROPPED": serveGauge(t, "GAUGE 1"), "NAN": serveGauge(t, "GAUGE NaN"), "DOWN": freeAddress(t),
+		"BALANCER": serveGauge(t, "GAUGE 1", "GAUGE 0"),
+		"WORKERS":  serveGauge(t, "GAUGE{pid=\"1\"} 1\nGAUGE{pid=\"2\"} 0"),
+		"RELAY":    serveGauge(t, "GAUGE{instance=\"a\"} 1\nGAUGE{instance=\"b\"} 0\npush_time_seconds 1"),
+		"PAGER":    serveHandler(t, func(_ http.ResponseWriter, r *http.Request) { io.Copy(pages, r.Body) }),
+		"HELD":     held.DSN, "FREE": pgtest.Database(t).DSN, "RULES": quickPages(t),
+		"HOT_STANDBY": pgtest.Standby(t, pgtest.Cluster(t, pgserver.Options{}), pgserver.Options{}).DSN("postgres"),
+	}
+
+	gate := func(address string) string {
+		return serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.Header.Get("Authorization") != "":
+				t.Errorf("%s gets a login", r.URL)
+			case isCut.Load() && r.Method == http.MethodGet:
+				w.WriteHeader(http.StatusBadGateway)
+			default:
+				forward(w, r, address)
+			}
+		})
+	}
+
+	exporter := startExporter(t, "--config.file="+saveYAML(t, m.read(t, "exporter.yml")))
+	m["EXPORTER"] = gate(strings.TrimPrefix(exporter.url, "http://"))
+	m["GATED_STANDBY"] = gate(m["STANDBY"])
+	m["OWN_RULES"] = saveYAML(t, m.read(t, "rules.yml"))
+	m["MANAGER"] = rig.Alertmanager(t, m.read(t, "alertmanager.yml")).Address
+	m["GATE"] = gate(m["MANAGER"])
+	m["PROMETHEUS"] = startPrometheus(t, m.read(t, "prometheus.yml"))
+
+	return m, pages
+}
+
+func (m monitoring) expand(text string) string {
+	return os.Expand(text, func(name string) string { return m[name] })
+}
+
+func (m monitoring) read(t *testing.T, name string) string {
+	t.Helper()
+	content, err := os.ReadFile("testdata/doctor/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return m.expand(string(content))
+}
+
+// quickPages returns a file with pages that fire within seconds. They have the labels that the chart gives them.
+func quickPages(t *testing.T) string {
+	t.Helper()
+	type groups []struct {
+		Name  string
+		Rules []map[string]any
+	}
+
+	manifests, err := os.ReadFile("../../deploy/kubernetes/prometheus-operator.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var chart struct{ Spec struct{ Groups groups } }
+	for decoder := yaml.NewDecoder(strings.NewReader(string(manifests))); chart.Spec.Groups == nil; {
+		if err := decoder.Decode(&chart); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	var file struct{ Groups groups }
+	text, err := alerts.Rules(alerts.Params{
+		CheckInterval: 100 * time.Millisecond, ScrapeInterval: time.Second, EvaluationInterval: time.Second,
+		Selector: `deployment!="unselected"`,
+	})
+	if err := errors.Join(err, yaml.Unmarshal(text, &file)); err != nil {
+		t.Fatal(err)
+	}
+
+	file.Groups = file.Groups[:1]
+	for i, rule := range file.Groups[0].Rules {
+		rule["labels"] = chart.Spec.Groups[0].Rules[i]["labels"]
+	}
+
+	if text, err = yaml.Marshal(file); err != nil {
+		t.Fatal(err)
+	}
+
+	return saveYAML(t, string(text))
+}
+
+// startPrometheus returns the address of a Prometheus that soon repeats the alerts that it could not send.
+func startPrometheus(tb testing.TB, config string) string {
+	tb.Helper()
+	return rig.ServeReady(tb, exec.Command("prometheus", "--config.file="+saveYAML(tb, config),
+		"--storage.tsdb.path="+tb.TempDir(), "--rules.alert.resend-delay=1s")).Address
+}
+
+func saveYAML(tb testing.TB, content string) string {
+	tb.Helper()
+	path := filepath.Join(tb.TempDir(), "file.yml")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		tb.Fatal(err)
+	}
+
+	return path
+}
+
+func serveHandler(tb testing.TB, handler http.HandlerFunc) (address string) {
+	server := httptest.NewServer(handler)
+	tb.Cleanup(server.Close)
+
+	return server.Listener.Addr().String()
+}
+
+// serveGauge is a replica that publishes only the gauge. It serves the pages in turn.
+func serveGauge(tb testing.TB, pages ...string) (address string) {
+	var scrapes atomic.Int32
+	return serveHandler(tb, func(w http.ResponseWriter, _ *http.Request) {
+		page := "# TYPE GAUGE gauge\n" + pages[int(scrapes.Add(1))%len(pages)]
+		fmt.Fprintln(w, strings.ReplaceAll(page, "GAUGE", "plexsphere_background_leader"))
+	})
+}
+
+// awaitDoctor runs doctor until it exits with this code, and its output matches the pattern. It never accepts a secret
+// or a control character.
+func awaitDoctor(t *testing.T, flags string, code int, pattern string) {
+	t.Helper()
+	ticker := time.NewTicker(time.Second) // leaves the processors to the servers
+	defer ticker.Stop()
+
+	fact := fmt.Sprintf("doctor %s exits with %d: %s", flags, code, pattern)
+	pgtest.Eventually(t, 2*patience, fact, func() (bool, string) {
+		var out strings.Builder
+		got := run(t.Context(), strings.Fields("doctor "+flags), &out, &out)
+		if regexp.MustCompile("s3cret|[\x1b\u009b]").MatchString(out.String()) {
+			t.Fatalf("doctor %s prints %q", flags, &out)
+		}
+
+		holds := got == code && regexp.MustCompile("(?s)"+pattern).MatchString(out.String())
+		if !holds {
+			<-ticker.C
+		}
+
+		return holds, fmt.Sprintf("exit code %d:\n%s", got, &out)
+	})
+}

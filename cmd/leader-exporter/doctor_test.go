@@ -1,0 +1,204 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
+)
+
+// The parts share their servers, because Prometheus takes five seconds to find its targets.
+func TestDoctorFollowsBothPages(t *testing.T) {
+	t.Parallel()
+	var isCut atomic.Bool
+	m, pages := startMonitoring(t, &isCut)
+	m["BARE"] = startPrometheus(t, m.expand(`scrape_configs:
+  - {job_name: api, scrape_interval: 1s, static_configs: [{targets: [$LEADER, $GATED_STANDBY]}]}`))
+	m["BROKEN"] = startBrokenPrometheus(t, m)
+
+	// Alertmanager must also accept the test page of the manual.
+	testPage := strings.Replace(manual.Block(t, "sh", "deployment=test"), "localhost:9093", "$MANAGER", 1)
+	for _, command := range []string{
+		testPage,
+		"amtool --alertmanager.url=http://$MANAGER silence add -a me -c why deployment=~silen.*|retired cluster!=prod",
+	} {
+		if out, err := rig.Tool(t, "amtool", strings.Fields(m.expand(command))[1:]...); err != nil {
+			t.Fatalf("%s: %v\n%s", command, err, out)
+		}
+	}
+
+	t.Run("deployments", m.testDeployments)
+	t.Run("servers", m.testServers)
+	t.Run("logins", m.testLogins)
+
+	pgtest.Eventually(t, patience, "the pages arrive where doctor says", func() (bool, string) {
+		got := pages.String()
+		return strings.Contains(got, "sum-zero") && strings.Contains(got, "sum-two"), got
+	})
+
+	isCut.Store(true)
+	flags := m.expand("--prometheus.url=http://$PROMETHEUS --deployment=")
+	awaitDoctor(t, m.expand("--prometheus.url=http://$BARE --replicas=2 --rules.elsewhere"), 0, "may be restarting")
+	awaitDoctor(t, flags+"exporter-only", 1, "Start the exporter.*no leader: no\\.")
+	awaitDoctor(t, flags+"replicas-only", 0, "pass --alertmanager.url.*no leader: not checked")
+}
+
+// startBrokenPrometheus starts one that scrapes itself, with a dead Alertmanager and a rule that fails.
+func startBrokenPrometheus(t *testing.T, m monitoring) string {
+	var itself atomic.Value
+	itself.Store(m["DOWN"])
+	m["ITSELF"] = serveHandler(t, func(w http.ResponseWriter, r *http.Request) { forward(w, r, itself.Load().(string)) })
+	m["BROKEN_RULES"] = saveYAML(t, `groups: [{name: broken, rules: [
+  {alert: Watchdog, expr: vector(1)}, {alert: BackgroundLeaderMissing, expr: up + on () up}]}]`)
+
+	address := startPrometheus(t, m.expand(`
+global: {scrape_interval: 1s, evaluation_interval: 1s}
+rule_files: ["$BROKEN_RULES"]
+alerting: {alertmanagers: [{static_configs: [{targets: [$DOWN]}]}]}
+scrape_configs: [{job_name: all, static_configs: [{targets: [$LEADER, $STANDBY, $ITSELF]}]}]`))
+	itself.Store(address)
+
+	return address
+}
+
+func forward(w http.ResponseWriter, r *http.Request, address string) {
+	httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address}).ServeHTTP(w, r)
+}
+
+func (m monitoring) testDeployments(t *testing.T) {
+	const yes, no, open = "yes", "no", "not checked"
+	for _, c := range []struct {
+		deployment, says     string
+		code                 int
+		noLeader, twoLeaders string
+	}{
+		{"sum-zero --replicas=1", `sum is 0.*Missing fires.*goes to pager \(webhook\)`, 1, yes, yes},
+		{"sum-two", "sum is 2.*$SECOND.*Multiple fires", 1, yes, yes},
+		{"typo", "Known deployments: .*balanced", 1, no, no},
+		{"wrong-port", "fail +replicas +Prometheus cannot scrape $DOWN .job api.: [a-z]", 1, yes, no},
+		{"dropped", "job api drops the gauge of $DROPPED", 1, no, no},
+		{"merged", `instance="one".*$STANDBY`, 1, yes, no},
+		{"workers", "livesum", 1, yes, no},
+		{"relayed", "honor_labels.*Pushgateway", 1, no, no},
+		{"nan", "$NAN is NaN", 1, yes, no},
+		{"balanced", "$BALANCER has changed", 1, yes, no},
+		{"lonely --replicas=2", "1 of 2 replicas .$LEADER", 1, yes, no},
+		{"exporter-only --replicas=2", "0 of 2 replicas.*$DOWN", 1, yes, no},
+		{"wrong-database", "lock is free.*Phantom fires", 1, yes, yes},
+		{"no-database", "$EXPORTER cannot ask the database of target g", 1, yes, yes},
+		{"on-standby", "$EXPORTER watches a hot standby", 1, yes, yes},
+		{"sql-only", "cannot page alone", 1, no, no},
+		{"unselected", "No rule selects", 1, no, no},
+		{"no-rule", "No rule covers the lock forgotten", 1, no, no},
+		{"slow", "job api is scraped every 3s", 1, no, no},
+		{"unrouted", `receiver "null", which notifies nobody`, 1, no, no},
+		{"retired --replicas=1", "Missing fires, but is silenced", 1, no, no},
+		{"discarded", "alert_relabel_configs", 1, no, no},
+		{"silenced", "$GATE' silence expire '[0-9a-f-]{36}", 1, no, no},
+
+		// These come last, so that a false alarm has had time to show.
+		{"good --replicas=2", `election="billing"}  Page for no leader: yes. Page for two leaders: yes`, 0, yes, yes},
+		{"replicas-only", "sum is 1 .$LEADER", 0, yes, yes},
+		{"exporter-only", "held by api-1", 0, yes, no},
+		{"sql", "held by api-1", 0, yes, yes},
+		{"lonely --replicas=1", "1 replica publishes", 0, yes, yes},
+		{"lonely", "Pass --replicas", 0, yes, open},
+		{"planned --replicas=2", "Downtime is planned", 0, no, no},
+		{"own-rule", "your own rules cover the lock import", 0, no, no},
+		{"timed", "time interval sunday", 0, open, open},
+		{"inhibited", "Entry 1 of inhibit_rules", 0, open, open},
+	} {
+		awaitDoctor(t, m.expand("--prometheus.url=http://$PROMETHEUS --deployment="+c.deployment), c.code,
+			fmt.Sprintf(`%s.*no leader: %s\. Page for two leaders: %s\.`, m.expand(c.says), c.noLeader, c.twoLeaders))
+	}
+}
+
+func (m monitoring) testServers(t *testing.T) {
+	m["STORE"] = serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/api/v1/query" || r.URL.Path == "/api/v1/rules" {
+			forward(w, r, m["BARE"])
+		} else {
+			http.NotFound(w, r)
+		}
+	})
+
+	const unchecked = "no leader: not checked. Page for two leaders: not checked"
+	for _, c := range []struct {
+		flags, says string
+		code        int
+	}{
+		{"$PROMETHEUS", `"wrong-port"}\n.*\(no deployment label\)\n  not checked.*"good"}  Page.*"odd.*pager key`, 1},
+		{"$PROMETHEUS --output=json", `^{"elections":.*"odd\\u001b\[2J\\n\\u009b"},"page_for_no_leader":"yes"`, 1},
+		{"$BARE", "has no rule BackgroundLeaderMissing.*has no Alertmanager", 1},
+		{"$BARE --rules.elsewhere", unchecked, 0},
+		{"$STORE", unchecked, 0},
+		{"$BROKEN", "Missing fails: .*no rule BackgroundLeaderMultiple.*failed to send alerts to http://$DOWN", 1},
+		{"$MANAGER", "cannot ask Prometheus at http://$MANAGER", 3},
+		{"$PROMETHEUS --alertmanager.url=http://me:s3cret@$DOWN", "cannot ask Alertmanager at http://$DOWN", 3},
+	} {
+		awaitDoctor(t, m.expand("--prometheus.url=http://"+c.flags), c.code, m.expand(c.says))
+	}
+}
+
+// Each server gets its own login, and no other.
+func (m monitoring) testLogins(t *testing.T) {
+	protect := func(address, want string) string {
+		return serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
+			if user, password, _ := r.BasicAuth(); user+password != want {
+				t.Errorf("%s gets the login %q, want %q", r.URL, user+password, want)
+			}
+			forward(w, r, address)
+		})
+	}
+
+	flags := "--deployment=replicas-only --prometheus.url=http://" + protect(m["PROMETHEUS"], "mes3cret") +
+		" --http.config.file=" + saveYAML(t, "basic_auth: {username: me, password: s3cret}")
+	awaitDoctor(t, flags, 0, "two leaders: yes")
+
+	flags += " --alertmanager.url=http://you:s3cret@" + protect(m["MANAGER"], "yous3cret")
+	awaitDoctor(t, flags, 0, "two leaders: yes")
+}
+
+func TestDoctorSaysWhyItCannotAsk(t *testing.T) {
+	t.Parallel()
+	other := serveHandler(t, func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") })
+	answer := func(code int, body string) string {
+		return "http://s3cret:s3cret@" + serveHandler(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Location", "http://"+other)
+			w.WriteHeader(code)
+			io.WriteString(w, body)
+		})
+	}
+	endless := serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
+		for chunk := make([]byte, 1<<16); r.Context().Err() == nil; {
+			w.Write(chunk)
+		}
+	})
+
+	down := freeAddress(t)
+	for _, c := range []struct{ address, says string }{
+		{"", "--prometheus.url: want an address"},
+		{"me:s3cret@" + down, "--prometheus.url: want an address"},
+		{"http://" + down + "/s3cret@" + down, "percent-encode"},
+		{"http://" + down + " --replicas=-1", "want 0 or more"},
+		{"http://s3cret@" + down + "?token=s3cret", "cannot ask Prometheus at http://" + down},
+		{"http://" + endless, "too large"},
+		{answer(200, "["+strings.Repeat("0,", 2<<20)+"0]"), "too large"},
+		{answer(200, "<html>"), "not JSON"},
+		{answer(200, "{}"), "not that of a Prometheus"},
+		{answer(200, `{"data":{"resultType":"vector","result":[null]}}`), "not that of a Prometheus"},
+		{answer(422, `{"status":"error","error":"\u001b[2J\n"}`), `\\u001b\[2J\\n`},
+		{answer(401, "s3cret is wrong"), "login is missing or wrong"},
+		{answer(307, ""), "redirects are not followed"},
+	} {
+		awaitDoctor(t, "--prometheus.url="+c.address, exitFailed, c.says)
+	}
+}

@@ -1,0 +1,170 @@
+package doctor
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+)
+
+// election is a group of series in which the rules expect one leader, with its share of the facts.
+type election struct {
+	labels       model.LabelSet    // a label that its series lack is empty
+	deploymentBy []model.LabelName // the names of these labels, except for election
+
+	isUnknown bool          // Prometheus has no trace of it
+	isPlanned bool          // its downtime is planned
+	rules     []rule        // those of the two pages that select any of its series
+	window    time.Duration // see rule
+
+	gauges, pastGauges       []series // both have their past samples, but only the former are still scraped
+	exporters, pastExporters []series // likewise
+	locks, watched           []series
+}
+
+// findElections returns the elections that the user has asked for. If there is none, it returns an unknown one.
+func findElections(f *facts) []*election {
+	all := filter(allElections(f), func(e *election) bool {
+		return f.Deployment == "" || slices.ContainsFunc(e.deploymentBy, func(name model.LabelName) bool {
+			return string(e.labels[name]) == f.Deployment
+		})
+	})
+
+	if len(all) == 0 {
+		e := newElection(model.LabelSet{"deployment": model.LabelValue(f.Deployment)}, nil)
+		e.isUnknown = true
+		all = append(all, e)
+	}
+
+	for _, e := range all {
+		e.collect(f)
+	}
+
+	return all
+}
+
+// allElections returns each election of which Prometheus has a trace.
+func allElections(f *facts) []*election {
+	unique := map[model.Fingerprint]*election{}
+	for _, s := range slices.Concat(f.pastGauges, f.leaderLocks(f.locks), f.leaderLocks(f.watched)) {
+		e := newElection(s.labels, f.groupBy(s))
+		unique[e.labels.Fingerprint()] = e
+	}
+
+	for _, r := range f.rules {
+		for _, alert := range r.firing() {
+			e := newElection(alert.Labels, r.by)
+			unique[e.labels.Fingerprint()] = e
+		}
+	}
+
+	// These show a deployment, but not which elections it has.
+	all := slices.Collect(maps.Values(unique))
+	for _, s := range slices.Concat(f.pastExporters, filter(f.filtered, f.servesGauge), f.planned) {
+		if !slices.ContainsFunc(all, func(e *election) bool { return e.inDeployment(s.labels) }) {
+			all = append(all, newElection(s.labels, f.groupBy(s)))
+		}
+	}
+
+	return all
+}
+
+// leaderLocks leaves out the series of locks that have another purpose than an election.
+func (f *facts) leaderLocks(all []series) []series {
+	return filter(all, func(s series) bool { return s.label("lock") == config.DefaultLock || f.groupBy(s) != nil })
+}
+
+// groupBy returns the labels by which the rules group a series, or nil if none selects it.
+func (f *facts) groupBy(s series) []model.LabelName {
+	for _, r := range f.rules {
+		if r.isGenerated() && r.selects(s) {
+			return r.by
+		}
+	}
+
+	return nil
+}
+
+func newElection(labels model.LabelSet, by []model.LabelName) *election {
+	if by == nil {
+		by = []model.LabelName{"deployment", "election"}
+	}
+
+	e := &election{labels: model.LabelSet{}, window: 2 * time.Minute} // as in the shipped rules
+	for _, name := range by {
+		e.labels[name] = labels[name]
+		if name != "election" {
+			e.deploymentBy = append(e.deploymentBy, name)
+		}
+	}
+
+	return e
+}
+
+// collect takes the election's share of the facts.
+func (e *election) collect(f *facts) {
+	e.isPlanned = len(e.ofDeployment(f.planned)) > 0
+	e.pastGauges = e.own(f.pastGauges)
+	e.pastExporters = e.ofDeployment(f.pastExporters)
+	e.locks = f.leaderLocks(e.own(f.locks))
+	e.watched = f.leaderLocks(e.own(f.watched))
+
+	witnesses := slices.Concat(e.pastGauges, e.watched)
+	e.rules = filter(f.rules, func(r rule) bool { return r.Name != phantom && slices.ContainsFunc(witnesses, r.selects) })
+	for _, r := range e.rules {
+		if r.Name == multiple && r.isGenerated() {
+			e.window = r.window
+		}
+	}
+
+	e.gauges = e.stillScraped(e.pastGauges, e.own(f.gauges), f.now)
+	e.exporters = e.stillScraped(e.pastExporters, e.ofDeployment(f.exporters), f.now)
+}
+
+// stillScraped returns the series that are current and not overdue. Without a staleness marker, as in federation, a
+// series stays current for five minutes after its end.
+func (e *election) stillScraped(all, current []series, now time.Time) []series {
+	return filter(all, func(s series) bool {
+		interval := slices.Max(append(s.steps(), e.window/2))
+		isCurrent := slices.ContainsFunc(current, func(c series) bool { return c.labels.Equal(s.labels) })
+
+		return isCurrent && now.Sub(s.lastSeen()) <= 2*interval
+	})
+}
+
+func (e *election) inDeployment(labels model.LabelSet) bool {
+	return shares(labels, e.labels, e.deploymentBy...)
+}
+
+func (e *election) owns(labels model.LabelSet) bool {
+	return e.inDeployment(labels) && shares(labels, e.labels, "election")
+}
+
+func (e *election) ofDeployment(all []series) []series {
+	return filter(all, func(s series) bool { return e.inDeployment(s.labels) })
+}
+
+func (e *election) own(all []series) []series {
+	return filter(all, func(s series) bool { return e.owns(s.labels) })
+}
+
+// witnesses returns the series from which the rules learn who leads: the gauges, or else the exporter's locks.
+func (e *election) witnesses() []series {
+	if len(e.gauges) > 0 {
+		return e.gauges
+	}
+
+	return e.watched
+}
+
+// outage returns the state of a finding that planned downtime would explain.
+func (e *election) outage() state {
+	if e.isPlanned {
+		return note
+	}
+
+	return fail
+}

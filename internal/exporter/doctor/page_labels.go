@@ -1,0 +1,115 @@
+package doctor
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/model"
+	"gopkg.in/yaml.v3"
+)
+
+var errDropped = errors.New("the alert is dropped")
+
+// pageLabels returns the labels with which Alertmanager would get the rule's page.
+func pageLabels(f *facts, e *election, r rule) (model.LabelSet, error) {
+	alert := e.labels.Merge(r.Labels)
+	alert[model.AlertNameLabel] = model.LabelValue(r.Name)
+
+	for name, value := range r.Labels {
+		switch text := string(value); {
+		case strings.HasSuffix(text, chartTemplateEnd):
+			alert[name] = chartNamespace(f, e)
+		case strings.Contains(text, "{{"):
+			return nil, fmt.Errorf("the rule's label %s is a template", name)
+		}
+	}
+
+	return f.settings.outgoing(alert)
+}
+
+// chartTemplateEnd identifies the template with which the Helm chart sets an alert's namespace.
+const chartTemplateEnd = `{{ . | sortByLabel "namespace" | first | label "namespace" }}{{ end }}`
+
+// chartNamespace returns the result of that template: the first namespace of the replicas, or else of the exporters.
+func chartNamespace(f *facts, e *election) model.LabelValue {
+	candidates := valuesOf(e.ofDeployment(f.pastGauges), "namespace")
+	candidates = append(candidates, valuesOf(e.pastExporters, "namespace")...)
+
+	return model.LabelValue(cmp.Or(candidates...))
+}
+
+// outgoing does what Prometheus does before it sends an alert: it adds the external labels, and then relabels.
+func (s settings) outgoing(alert model.LabelSet) (model.LabelSet, error) {
+	alert = s.Global.ExternalLabels.Merge(withoutEmpty(alert))
+
+	steps := s.Alerting.Relabelings
+	for _, manager := range s.Alerting.Alertmanagers {
+		if len(manager.Relabelings) > 0 && len(s.Alerting.Alertmanagers) > 1 {
+			return nil, errors.New("the Alertmanagers have their own alert_relabel_configs")
+		}
+		steps = slices.Concat(steps, manager.Relabelings)
+	}
+
+	for _, step := range steps {
+		if err := step.apply(alert); err != nil {
+			return nil, err
+		}
+	}
+
+	return withoutEmpty(alert), nil
+}
+
+// relabeling is an entry of alert_relabel_configs. Prometheus prints it with its defaults, except for that of regex.
+type relabeling struct {
+	Action, Separator, Replacement string
+
+	Sources []model.LabelName `yaml:"source_labels"`
+	Target  string            `yaml:"target_label"`
+	Regex   yaml.Node         // absent for the default, and null if it is empty
+}
+
+// apply changes the labels, or returns errDropped.
+func (r relabeling) apply(alert model.LabelSet) error {
+	var regex string
+	if r.Regex.IsZero() {
+		regex = "(.*)"
+	} else if err := r.Regex.Decode(&regex); err != nil {
+		return err
+	}
+
+	pattern, err := regexp.Compile("^(?s:" + regex + ")$")
+	if err != nil {
+		return err
+	}
+
+	var values []string
+	for _, name := range r.Sources {
+		values = append(values, string(alert[name]))
+	}
+	source := strings.Join(values, r.Separator)
+
+	switch r.Action {
+	case "replace":
+		if pattern.MatchString(source) {
+			target := model.LabelName(pattern.ReplaceAllString(source, r.Target))
+			alert[target] = model.LabelValue(pattern.ReplaceAllString(source, r.Replacement))
+		}
+	case "drop", "keep":
+		if pattern.MatchString(source) == (r.Action == "drop") {
+			return errDropped
+		}
+	case "labeldrop", "labelkeep":
+		maps.DeleteFunc(alert, func(name model.LabelName, _ model.LabelValue) bool {
+			return pattern.MatchString(string(name)) == (r.Action == "labeldrop")
+		})
+	default:
+		return fmt.Errorf("alert_relabel_configs has the action %s", r.Action)
+	}
+
+	return nil
+}

@@ -1,0 +1,81 @@
+package doctor
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+)
+
+// The alerts that page.
+const (
+	missing  = "BackgroundLeaderMissing"
+	multiple = "BackgroundLeaderMultiple"
+	phantom  = "BackgroundLeaderPhantom"
+)
+
+// These patterns find the parameters of package alerts in an expression, as Prometheus prints it. The first match
+// counts.
+const braces = `\{(?:[^"}]|` + quoted + `)*\}`
+
+var (
+	byClause      = regexp.MustCompile(`\bby ?\(([^)]*)\)`)
+	gaugeSelector = regexp.MustCompile(`\b` + gauge + `\b(` + braces + `)?`)
+	gaugeWindow   = regexp.MustCompile(`\b` + gauge + `(?:` + braces + `)?\[(\w+)\]`)
+	lockSelector  = regexp.MustCompile(`\bleader_lock_\w+(` + braces + `)`)
+)
+
+// rule is a loaded alert that pages.
+type rule struct {
+	v1.AlertingRule
+	by            []model.LabelName // the labels that identify an election
+	gauges, locks []matcher
+	window        time.Duration // that of multiple must contain two scrapes
+}
+
+func readRule(loaded v1.AlertingRule) rule {
+	find := func(pattern *regexp.Regexp) string {
+		if match := pattern.FindStringSubmatch(loaded.Query); match != nil {
+			return match[1]
+		}
+		return ""
+	}
+
+	window, _ := model.ParseDuration(find(gaugeWindow)) // see isGenerated
+	r := rule{
+		AlertingRule: loaded,
+		gauges:       parseMatchers(find(gaugeSelector)),
+		locks:        parseMatchers(find(lockSelector)),
+		window:       time.Duration(window),
+	}
+
+	for name := range strings.FieldsSeq(find(byClause)) {
+		r.by = append(r.by, model.LabelName(strings.TrimSuffix(name, ",")))
+	}
+
+	return r
+}
+
+// isGenerated reports whether the expression has all parts that package alerts gives it.
+func (r rule) isGenerated() bool { return len(r.by) > 0 && len(r.locks) > 0 && r.window > 0 }
+
+// selects reports whether the rule reads the gauge or the lock with these labels.
+func (r rule) selects(s series) bool {
+	if s.label(model.MetricNameLabel) != gauge && s.label("lock") != "" {
+		return matches(s.labels, r.locks)
+	}
+
+	return matches(s.labels, r.gauges)
+}
+
+// firing returns the rule's alerts that fire now.
+func (r rule) firing() []*v1.Alert {
+	return filter(r.Alerts, func(a *v1.Alert) bool { return a != nil && a.State == v1.AlertStateFiring })
+}
+
+// pageOf returns the page that an alert stands for.
+func pageOf(alert string) pages {
+	return map[string]pages{missing: noLeader, multiple: twoLeaders}[alert]
+}

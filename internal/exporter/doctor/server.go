@@ -1,0 +1,106 @@
+package doctor
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// The limits of one answer. In a pod, the command shares its memory with the exporter.
+const (
+	timeout   = 15 * time.Second
+	maxBytes  = 16 << 20
+	maxValues = 1 << 20 // a tiny JSON value takes far more memory once it is decoded
+)
+
+var errTimeout = fmt.Errorf("no answer within %v", timeout)
+
+// Server is a Prometheus or an Alertmanager. It implements client_golang's api.Client, with limits on time and size.
+// It follows no redirect, so that credentials reach no other server.
+type Server struct {
+	Address *url.URL
+	Client  http.Client
+}
+
+// String returns the address without the parts that can contain credentials.
+func (s Server) String() string { return s.Address.Scheme + "://" + s.Address.Host + s.Address.Path }
+
+// URL returns the address of an endpoint.
+func (s Server) URL(endpoint string, _ map[string]string) *url.URL {
+	address := s.Address.JoinPath(endpoint)
+	if endpoint == "/api/v1/targets" { // in Kubernetes, dropped targets would be most of the answer
+		query := address.Query()
+		query.Set("state", "active")
+		address.RawQuery = query.Encode()
+	}
+
+	return address
+}
+
+// Do sends a request, and returns the response with its body, which is valid JSON.
+func (s Server) Do(ctx context.Context, request *http.Request) (*http.Response, []byte, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
+	defer cancel()
+
+	client := s.Client
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+
+	response, err := client.Do(request.WithContext(ctx))
+	if err != nil {
+		return nil, nil, errors.Unwrap(err) // the outer error quotes the whole address
+	}
+	defer response.Body.Close()
+
+	if err := checkStatus(response.StatusCode); err != nil {
+		return response, nil, err
+	}
+
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes+1))
+	switch {
+	case err != nil:
+		return response, nil, err
+	case len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues:
+		return response, nil, errors.New("the answer is too large")
+	case !json.Valid(body):
+		return response, nil, errors.New("the answer is not JSON, so this is another kind of server")
+	}
+
+	return response, body, nil
+}
+
+// checkStatus explains a refusal. It does not quote the server, whose error page can repeat the credentials.
+func checkStatus(code int) error {
+	switch {
+	case code == http.StatusOK, code == http.StatusUnprocessableEntity: // with 422, Prometheus says why a query failed
+		return nil
+	case code == http.StatusUnauthorized, code == http.StatusForbidden:
+		return fmt.Errorf("status %d: the login is missing or wrong", code)
+	case code == http.StatusNotFound:
+		return fmt.Errorf("status %d: this address has no such API", code)
+	case code/100 == 3:
+		return fmt.Errorf("status %d: redirects are not followed, so pass the final address", code)
+	default:
+		return fmt.Errorf("status %d %s", code, http.StatusText(code))
+	}
+}
+
+// get decodes the answer of an endpoint.
+func (s Server) get(ctx context.Context, endpoint string, answer any) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL(endpoint, nil).String(), http.NoBody)
+	if err != nil {
+		return errors.New("invalid address")
+	}
+
+	_, body, err := s.Do(ctx, request) //nolint:bodyclose // Do has closed it
+	if err != nil {
+		return err
+	}
+
+	return json.Unmarshal(body, answer)
+}

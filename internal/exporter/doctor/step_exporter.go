@@ -1,0 +1,39 @@
+package doctor
+
+import v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+
+// checkExporter says what the deployment's exporters watch.
+func checkExporter(f *facts, e *election) []finding {
+	affects := neither
+	if len(e.gauges) == 0 { // otherwise, both pages work without an exporter
+		affects = noLeader
+	}
+
+	down := filter(f.downTargets(), func(t v1.ActiveTarget) bool {
+		return anyShares(e.pastExporters, t.Labels, "job", "instance")
+	})
+	failing := filter(e.exporters, func(s series) bool { return s.value() == 0 })
+	onPrimary := filter(e.exporters, func(s series) bool {
+		return !anyShares(e.ofDeployment(f.standbys), s.labels, "instance", "target")
+	})
+
+	switch {
+	case len(e.exporters) == 0 && len(down) > 0:
+		return cannotScrape(down, e.outage(), affects, "Start the exporter, or correct the target.")
+	case len(e.exporters) == 0:
+		return found(note, affects, "No exporter has these labels. If you run one, scrape it with the same deployment label.")
+	case len(failing) > 0:
+		return found(e.outage(), affects, `%s cannot ask the database of target %s. To see why, run "leader-exporter check" `+
+			"with its configuration.", instances(failing), list(valuesOf(failing, "target")))
+	case len(onPrimary) == 0:
+		return found(e.outage(), affects, "%s watches a hot standby. Point it at the primary.", instances(e.exporters))
+	case len(e.locks) == 0:
+		return found(note, affects, "%s does not show the lock of this election. Compare its locks with that of the "+
+			"replicas.", instances(onPrimary))
+	case len(e.witnesses()) == 0:
+		return found(e.outage(), noLeader, "%s does not deliver leader_lock_terms_total, so it cannot page alone. Scrape "+
+			"the replicas too.", instances(e.locks))
+	default:
+		return found(ok, neither, "%s watches database %s.", instances(e.locks), list(valuesOf(e.locks, "datname")))
+	}
+}

@@ -1,0 +1,105 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// checkLeader says who leads. Only the rules judge that, so a wrong sum fails once its page fires.
+func checkLeader(f *facts, e *election) []finding {
+	sum, claims := describeClaims(e)
+	isFree, lock := describeLock(f, e)
+	who := cmp.Or(strings.TrimSpace(claims+" "+lock), "Prometheus does not see who leads.")
+	firing := checkFiring(f, e)
+
+	switch {
+	case e.isPlanned:
+		return append(found(note, noLeader, "%s Downtime is planned.", who), firing...)
+	case len(firing) > 0 || claims+lock == "":
+		return append(found(note, neither, "%s", who), firing...)
+	case isFree || claims != "" && sum != 1:
+		return found(notChecked, neither, "%s No page fires yet, and this may be a takeover. Ask again soon.", who)
+	default:
+		return found(ok, neither, "%s", who)
+	}
+}
+
+func checkUnknown(f *facts) []finding {
+	var known []string
+	for _, other := range allElections(f) {
+		known = append(known, title(other.labels))
+	}
+
+	return found(fail, both, "Prometheus has no gauge and no exporter with these labels. Correct --deployment, or the "+
+		"scrape jobs. Known deployments: %s.", cmp.Or(list(known), "none"))
+}
+
+// describeClaims adds up the gauge as the rules do: each instance counts once. Without a gauge, the text is empty.
+func describeClaims(e *election) (sum float64, text string) {
+	if len(e.gauges) == 0 {
+		return 0, ""
+	}
+
+	leaders := filter(e.gauges, func(s series) bool { return s.value() >= 1 })
+	highest := map[string]float64{}
+	for _, s := range leaders {
+		highest[s.label("instance")] = max(highest[s.label("instance")], s.value())
+	}
+
+	for _, value := range highest {
+		sum += value
+	}
+
+	return sum, fmt.Sprintf("The sum is %v (%s).", sum, cmp.Or(instances(leaders), "nobody claims to lead"))
+}
+
+// describeLock says who holds the lock. If no exporter knows that, the text is empty.
+func describeLock(f *facts, e *election) (isFree bool, text string) {
+	if len(e.locks) == 0 {
+		return false, ""
+	}
+	if !slices.ContainsFunc(e.locks, func(s series) bool { return s.value() > 0 }) {
+		return true, fmt.Sprintf("The lock is free in database %s.", list(valuesOf(e.locks, "datname")))
+	}
+
+	names := valuesOf(f.leaderLocks(e.own(f.holders)), "application_name")
+
+	return false, fmt.Sprintf("The lock is held by %s.", cmp.Or(list(names), "a session without a name"))
+}
+
+// checkFiring reports the pages that fire. A silenced one is no failure, because that is how users retire a deployment
+// or a database. If the silence would hide a new fault, the route fails.
+func checkFiring(f *facts, e *election) (findings []finding) {
+	for _, r := range f.rules {
+		for _, alert := range r.firing() {
+			if !e.owns(alert.Labels) {
+				continue
+			}
+
+			sent, err := f.settings.outgoing(alert.Labels)
+			if err == nil && len(f.routing.silencesOf(sent)) > 0 {
+				findings = append(findings, found(note, neither, "%s fires, but is silenced.", r.Name)...)
+				continue
+			}
+
+			findings = append(findings, found(fail, neither, "%s fires. %s", r.Name, advice(e, r))...)
+		}
+	}
+
+	return findings
+}
+
+func advice(e *election, r rule) string {
+	switch {
+	case r.Name == phantom:
+		return "Check that the exporter watches the database and the election of the replicas."
+	case r.Name == multiple:
+		return "Check that these replicas use one database, and that no other service has their labels."
+	case len(e.witnesses()) == 0:
+		return "Start the replicas. If you have removed or renamed this deployment, silence it for six hours."
+	default:
+		return "Check that Prometheus scrapes the leader. If nobody leads, follow the alert's runbook."
+	}
+}

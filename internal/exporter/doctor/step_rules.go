@@ -1,0 +1,106 @@
+package doctor
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+)
+
+// checkRules says whether the rules of both pages would fire.
+func checkRules(f *facts, e *election) []finding {
+	switch {
+	case f.RulesElsewhere:
+		return found(notChecked, both, "The rules run elsewhere. Check there that %s and %s are loaded.", missing, multiple)
+	case f.rulesErr != nil:
+		return found(notChecked, both, "The rules are unknown (%.200v). Ask the Prometheus that evaluates them.", f.rulesErr)
+	case len(e.witnesses()) == 0:
+		return checkOtherLocks(f, e)
+	case len(f.rules) == 0:
+		return notLoaded(both, missing+" or "+multiple)
+	}
+
+	findings := slices.Concat(checkRule(f, e, missing), checkRule(f, e, multiple), checkIntervals(e))
+	if len(findings) > 0 {
+		return findings
+	}
+
+	return found(ok, neither, "Both pages are loaded, and fit the scrape interval.")
+}
+
+// checkOtherLocks explains a deployment in which the pages have nothing to read. A lock may have a rule of its own.
+func checkOtherLocks(f *facts, e *election) []finding {
+	names := valuesOf(e.own(f.watched), "lock")
+	if len(names) == 0 {
+		return found(notChecked, both, "The rules have no series to read. Ask again when the steps above are ok.")
+	}
+
+	for _, name := range names {
+		if !strings.Contains(strings.Join(f.otherAlerts, "\n"), strconv.Quote(name)) {
+			return found(fail, both, `No rule covers the lock %s. Remove its name from the exporter's file, or pass it to `+
+				`"leader-exporter rules --lock".`, name)
+		}
+	}
+
+	return found(note, both, "Only your own rules cover the lock %s.", list(names))
+}
+
+func notLoaded(affects pages, name string) []finding {
+	return found(fail, affects, `Prometheus has no rule %s. Add the output of "leader-exporter rules" to rule_files, or `+
+		"correct the PrometheusRule's release label. If another program evaluates them, pass --rules.elsewhere.", name)
+}
+
+func checkRule(f *facts, e *election, name string) []finding {
+	page := pageOf(name)
+	hasName := func(r rule) bool { return r.Name == name }
+	if !slices.ContainsFunc(f.rules, hasName) {
+		return notLoaded(page, name)
+	}
+
+	// One rule must see all replicas, or it cannot add them up.
+	rules := filter(e.rules, hasName)
+	selectsAll := func(r rule) bool { return len(filter(e.witnesses(), r.selects)) == len(e.witnesses()) }
+	if !slices.ContainsFunc(rules, selectsAll) {
+		return found(fail, page, `No rule selects all of %s. Correct their labels, or the --selector and --lock of `+
+			`"leader-exporter rules".`, instances(e.witnesses()))
+	}
+
+	for _, r := range rules {
+		switch {
+		case r.Health == v1.RuleHealthBad:
+			return found(fail, page, "%s fails: %.200s. Remove that cause, or generate the rules again.", name, r.LastError)
+		case !r.isGenerated():
+			return found(notChecked, page, `%s has an unknown expression. Load that of "leader-exporter rules".`, name)
+		case r.Health != v1.RuleHealthGood:
+			return found(notChecked, page, "Prometheus has not evaluated the rules yet. Ask again soon.")
+		}
+	}
+
+	return nil
+}
+
+// checkIntervals looks for jobs that are scraped too rarely. It takes the shortest step, because scrapes can fail.
+func checkIntervals(e *election) (findings []finding) {
+	all := slices.Concat(e.gauges, e.exporters)
+	steps := map[string][]time.Duration{}
+	for _, s := range all {
+		steps[s.label("job")] = append(steps[s.label("job")], s.steps()...)
+	}
+
+	limit := e.window / 2
+	for _, job := range valuesOf(all, "job") {
+		if len(steps[job]) == 0 {
+			findings = append(findings, found(notChecked, both,
+				"The scrape interval of the job %s is unknown. Ask again after its second scrape.", job)...)
+		} else if interval := slices.Min(steps[job]); interval > limit+limit/20 { // timestamps jitter
+			findings = append(findings, found(fail, both, "The job %s is scraped every %v, but the rules need %v or less. "+
+				`Lower its scrape_interval, or pass it to "leader-exporter rules --scrape-interval".`,
+				job, model.Duration(interval.Round(time.Second)), model.Duration(limit))...)
+		}
+	}
+
+	return findings
+}

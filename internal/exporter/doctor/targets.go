@@ -1,0 +1,74 @@
+package doctor
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+)
+
+func (f *facts) downTargets() []v1.ActiveTarget {
+	return filter(f.targets, func(t v1.ActiveTarget) bool { return t.Health == v1.HealthBad })
+}
+
+// requestInError is the address in the error of a scrape. Its parameters can contain a token.
+var requestInError = regexp.MustCompile(`Get ` + quoted + `: `)
+
+// cannotScrape returns one finding for all targets, with the error of the first, or none if there is no target.
+func cannotScrape(targets []v1.ActiveTarget, s state, affects pages, fix string) []finding {
+	if len(targets) == 0 {
+		return nil
+	}
+
+	var names []string
+	for _, t := range targets {
+		names = append(names, string(t.Labels["instance"]))
+	}
+
+	return found(s, affects, "Prometheus cannot scrape %s (job %s): %.200s. %s",
+		list(names), targets[0].Labels["job"], requestInError.ReplaceAllString(targets[0].LastError, ""), fix)
+}
+
+// targetsOf returns the targets from which a series can come.
+func (f *facts) targetsOf(s series) []v1.ActiveTarget {
+	return filter(f.targets, func(t v1.ActiveTarget) bool {
+		if !shares(t.Labels, s.labels, "instance", "job") {
+			return false
+		}
+
+		for name, value := range t.Labels {
+			if own, has := s.labels[name]; has && own != value {
+				return false
+			}
+		}
+
+		return true
+	})
+}
+
+// addressesOf returns the hosts and ports at which Prometheus scrapes the series.
+func (f *facts) addressesOf(all []series) (addresses []string) {
+	for _, s := range all {
+		for _, t := range f.targetsOf(s) {
+			if address, err := url.Parse(t.ScrapeURL); err == nil && t.Health == v1.HealthGood {
+				addresses = append(addresses, address.Host)
+			}
+		}
+	}
+
+	return distinct(addresses)
+}
+
+// servesGauge reports whether the target of a series serves a gauge of its own. With honor_labels, it may relay that of
+// other processes.
+func (f *facts) servesGauge(s series) bool {
+	serves := func(m v1.MetricMetadata) bool {
+		return m.Target["instance"] == s.label("instance") && m.Target["job"] == s.label("job")
+	}
+	relays := func(t v1.ActiveTarget) bool {
+		return slices.Contains(f.settings.Jobs, scrapeJob{Name: t.ScrapePool, HonorLabels: true})
+	}
+
+	return slices.ContainsFunc(f.serving, serves) && !slices.ContainsFunc(f.targetsOf(s), relays)
+}
