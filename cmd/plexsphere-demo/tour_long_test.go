@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/jackc/pgx/v5"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
@@ -57,6 +58,16 @@ func TestLongTourShowsBothPages(t *testing.T) {
 	if _, err := tutorial.Exec(t.Context(), "SELECT pg_advisory_lock(1886156915, 1)"); err != nil {
 		t.Fatal(err)
 	}
+
+	doctor := d.await(t, `whether it would page you: (.*)\n`)[1]
+	for _, line := range []string{"Step 2", "Step 3", "Now the sum is 2"} {
+		d.await(t, line) // each gets its own patience
+	}
+	pgtest.Eventually(t, patience, "doctor shows the sum of the third step", func() (bool, string) {
+		out, _ := rig.Tool(t, "sh", "-c", doctor) // it fails once the page fires
+		return strings.Contains(out, "The sum is 2 ") && strings.Contains(out, "two leaders: yes"), out
+	})
+
 	if diff := cmp.Diff(wholeStory, d.story(t)); diff != "" {
 		t.Fatalf("the tour (-want +got):\n%s\n%s", diff, d.Out)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 	"time"
 
@@ -89,6 +90,8 @@ func (s *stack) showAddresses(ctx context.Context) {
 	s.showInGrafana(ctx)
 	s.say("log files: %s", s.Path("*.log"))
 	s.say("An empty database for your own replicas: %s", s.database.DSN("tutorial"))
+	s.say("To see the sum, and whether it would page you: '%s' doctor --prometheus.url=http://%s",
+		strings.ReplaceAll(s.cfg.Exporter, "'", `'\''`), s.monitor.Prometheus)
 }
 
 // showCommands prints what to try.
