@@ -113,6 +113,7 @@ func TestNotesNameTheObjects(t *testing.T) {
 	out, problems, err := helm(t, "install", "1st", chart, "--dry-run=client", values)
 	for _, want := range []string{
 		"b rollout status deploy/1st-locks ", "b exec deploy/1st-locks ", "b port-forward service/" + service + " ",
+		"b exec deploy/1st-locks -- /usr/bin/leader-exporter doctor ",
 		// With the name of the Deployment, kubectl would show only the old pod, which is ready.
 		"b logs --selector app.kubernetes.io/name=locks,app.kubernetes.io/instance=1st --prefix",
 	} {
