@@ -18,7 +18,8 @@ func (f *facts) readAlertmanager(ctx context.Context) error {
 		return err
 	}
 
-	if f.routing, err = readRouting(ctx, server); err != nil {
+	f.routing, err = readRouting(ctx, server)
+	if err != nil {
 		return fmt.Errorf("cannot ask Alertmanager at %s: %.300s", server, err.Error())
 	}
 

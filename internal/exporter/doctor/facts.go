@@ -126,7 +126,8 @@ func (f *facts) readSeries(ctx context.Context, api v1.API) error {
 		{&f.newTerms, "ceil(increase(leader_lock_terms_total" + past + "))"},
 		{&f.unsent, "increase(prometheus_notifications_errors_total[3m]) > 0"},
 	} {
-		if *q.result, err = query(ctx, api, q.expression, f.now); err != nil {
+		*q.result, err = query(ctx, api, q.expression, f.now)
+		if err != nil {
 			return err
 		}
 	}
