@@ -1,9 +1,11 @@
 package lockwatch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
@@ -14,7 +16,8 @@ import (
 // hasHiddenHolder reports whether the role of the kept connection cannot see the details of a holder.
 func (w *Watcher) hasHiddenHolder() bool {
 	return slices.ContainsFunc(w.snapshot.Load().Locks, func(l LockState) bool {
-		return l.Holder() != nil && !l.Holder().Visible
+		holder := cmp.Or(l.Holder(), private.Get[*Holder](l))
+		return holder != nil && !holder.Visible
 	})
 }
 

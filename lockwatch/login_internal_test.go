@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
@@ -22,16 +23,17 @@ const (
 // login is a watcher with its own role, whose lock has a holder.
 type login struct {
 	manual
-	admin *pgx.Conn
-	role  string
+	admin  *pgx.Conn
+	holder *pgx.Conn
+	role   string
 }
 
 func newLogin(t *testing.T, server *pgserver.Server, withTerm bool) login {
 	t.Helper()
 	db := pgtest.On(t, server)
-	lead(t, db, withTerm)
+	w := newManual(t, strings.Replace(db.DSN, "postgres@", db.Name+"@", 1))
 
-	return login{newManual(t, strings.Replace(db.DSN, "postgres@", db.Name+"@", 1)), db.Connect(t), db.Name}
+	return login{w, db.Connect(t), lead(t, db, withTerm), db.Name}
 }
 
 // exec runs statements as a superuser, with the role in place of $.
@@ -90,6 +92,20 @@ func TestWatcherSeesTheHolderAgainIfANewConnectionWould(t *testing.T) {
 				w.wantPoll("afterwards", true, false)
 			})
 		}
+	}
+}
+
+func TestWatcherSeesAHolderInSharedModeAgain(t *testing.T) {
+	w := newLogin(t, pgtest.Cluster(t, pgserver.Options{}), false)
+	unlockAll(t, w.holder)
+	w.exec(createRole + revokeFunction + "SELECT pg_advisory_lock_shared(1886156915, 1)")
+	w.poll()
+
+	w.exec(grantFunction)
+	checkAndPoll(t, w.Watcher)
+
+	if got := private.Get[*Holder](w.snapshot.Load().Locks[0]); got == nil || !got.Visible {
+		t.Errorf("holder %+v, want a visible one", got)
 	}
 }
 
