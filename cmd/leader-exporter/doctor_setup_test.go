@@ -32,7 +32,7 @@ type monitoring map[string]string
 func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buffer) {
 	t.Helper()
 	held := pgtest.Database(t)
-	const lock = "SET application_name = 'api-1'; SELECT pg_advisory_lock(42)"
+	const lock = "SET application_name = 'api-1'; SELECT pg_advisory_lock(42), pg_advisory_lock_shared(45)"
 	if _, err := held.Connect(t).Exec(t.Context(), lock); err != nil {
 		t.Fatal(err)
 	}

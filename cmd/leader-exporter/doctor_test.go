@@ -36,6 +36,7 @@ func TestDoctorFollowsBothPages(t *testing.T) {
 	}
 
 	t.Run("deployments", m.testDeployments)
+	t.Run("databases", m.testDatabases)
 	t.Run("servers", m.testServers)
 	t.Run("logins", m.testLogins)
 
@@ -48,6 +49,9 @@ func TestDoctorFollowsBothPages(t *testing.T) {
 	flags := m.expand("--prometheus.url=http://$PROMETHEUS --deployment=")
 	awaitDoctor(t, m.expand("--prometheus.url=http://$BARE --replicas=2 --rules.elsewhere"), 0, "may be restarting")
 	awaitDoctor(t, flags+"exporter-only", 1, "Start the exporter.*no leader: no\\.")
+	awaitDoctor(t, flags+"gone --replicas=1", 1, "fail +replicas")
+	awaitDoctor(t, flags+m.expand("silenced-and-gone --replicas=1 --alertmanager.url=http://$MANAGER"), 0,
+		"note +replicas +Prometheus has the gauge of 0 of 1")
 	awaitDoctor(t, flags+"replicas-only", 0, "pass --alertmanager.url.*no leader: not checked")
 }
 
@@ -102,10 +106,12 @@ func (m monitoring) testDeployments(t *testing.T) {
 		{"unrouted", `receiver "null", which notifies nobody`, 1, no, no},
 		{"retired --replicas=1", "Missing fires, but is silenced", 1, no, no},
 		{"discarded", "alert_relabel_configs", 1, no, no},
-		{"silenced", "$GATE' silence expire '[0-9a-f-]{36}", 1, no, no},
+		{"shared", "The lock is held in shared mode", 1, yes, no},
+		{"delayed", "group_wait of 1d6h", 1, no, no},
+		{"silenced", "silence by me .why.*$GATE' silence expire '[0-9a-f-]{36}", 1, no, no},
 
 		// These come last, so that a false alarm has had time to show.
-		{"good --replicas=2", `election="billing"}  Page for no leader: yes. Page for two leaders: yes`, 0, yes, yes},
+		{"good --replicas=2", `election="billing"}\n.*sum is 1.*goes to pager`, 0, yes, yes},
 		{"replicas-only", "sum is 1 .$LEADER", 0, yes, yes},
 		{"exporter-only", "held by api-1", 0, yes, no},
 		{"sql", "held by api-1", 0, yes, yes},
@@ -119,6 +125,21 @@ func (m monitoring) testDeployments(t *testing.T) {
 		awaitDoctor(t, m.expand("--prometheus.url=http://$PROMETHEUS --deployment="+c.deployment), c.code,
 			fmt.Sprintf(`%s.*no leader: %s\. Page for two leaders: %s\.`, m.expand(c.says), c.noLeader, c.twoLeaders))
 	}
+}
+
+// Once a second database has had a leader, each has a page of its own, which these routes discard.
+func (m monitoring) testDatabases(t *testing.T) {
+	flags := m.expand("--prometheus.url=http://$PROMETHEUS --deployment=databases")
+	awaitDoctor(t, flags, 0, "ok +leader.*no leader: yes")
+
+	second := (&pgtest.DB{DSN: m["FREE"]}).Connect(t)
+	if _, err := second.Exec(t.Context(), "SELECT pg_advisory_lock(42)"); err != nil {
+		t.Fatal(err)
+	}
+	awaitDoctor(t, flags, 1, `datname=.*notifies nobody.*no leader: no\.`)
+
+	second.Close(t.Context())
+	awaitDoctor(t, flags, 1, "lock is free in database "+second.Config().Database+`\.`)
 }
 
 func (m monitoring) testServers(t *testing.T) {

@@ -17,6 +17,7 @@ type election struct {
 
 	isUnknown bool          // Prometheus has no trace of it
 	isPlanned bool          // its downtime is planned
+	isRetired bool          // its replicas are gone, and its page is silenced
 	rules     []rule        // those of the two pages that select any of its series
 	window    time.Duration // see rule
 
@@ -122,6 +123,9 @@ func (e *election) collect(f *facts) {
 
 	e.gauges = e.stillScraped(e.pastGauges, e.own(f.gauges), f.now)
 	e.exporters = e.stillScraped(e.pastExporters, e.ofDeployment(f.exporters), f.now)
+
+	page := e.labels.Merge(model.LabelSet{model.AlertNameLabel: missing})
+	e.isRetired = len(e.pastGauges) > 0 && len(e.witnesses()) == 0 && f.isSilenced(page)
 }
 
 // stillScraped returns the series that are current and not overdue. Without a staleness marker, as in federation, a
@@ -160,9 +164,27 @@ func (e *election) witnesses() []series {
 	return e.watched
 }
 
-// outage returns the state of a finding that planned downtime would explain.
+// databasesWithPages returns the databases that have a page of their own, by whether their lock is held. That is each
+// one that has had a leader, if there are several, and if only the exporter is scraped.
+func (e *election) databasesWithPages() (held, free []string) {
+	isAboveZero := func(s series) bool { return s.value() > 0 }
+
+	all := valuesOf(filter(e.watched, isAboveZero), "datname")
+	if len(e.gauges) > 0 || len(all) < 2 {
+		return nil, nil
+	}
+
+	held = valuesOf(filter(e.locks, isAboveZero), "datname")
+	free = filter(valuesOf(e.locks, "datname"), func(name string) bool {
+		return slices.Contains(all, name) && !slices.Contains(held, name)
+	})
+
+	return held, free
+}
+
+// outage returns the state of a finding that planned downtime or retirement would explain.
 func (e *election) outage() state {
-	if e.isPlanned {
+	if e.isPlanned || e.isRetired {
 		return note
 	}
 

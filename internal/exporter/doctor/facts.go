@@ -25,7 +25,7 @@ type facts struct {
 	filtered, longTried, pushed, unsent, planned []series
 	gauges, pastGauges                           []series
 	exporters, pastExporters, standbys           []series
-	locks, watched, holders, newTerms            []series
+	locks, watched, holders, shared, newTerms    []series
 
 	// Not every server shows the rest, so each part has an error that says why it is unknown.
 	targets    []v1.ActiveTarget
@@ -123,6 +123,7 @@ func (f *facts) readSeries(ctx context.Context, api v1.API) error {
 		{&f.locks, "leader_lock_held"},          // absent while the lock's state is unknown
 		{&f.watched, "leader_lock_terms_total"}, // other SQL exporters lack it
 		{&f.holders, "leader_lock_holder_info"},
+		{&f.shared, "leader_lock_holders > 0 and leader_lock_held == 0"},
 		{&f.newTerms, "ceil(increase(leader_lock_terms_total" + past + "))"},
 		{&f.unsent, "increase(prometheus_notifications_errors_total[3m]) > 0"},
 	} {

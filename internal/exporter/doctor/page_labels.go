@@ -15,9 +15,10 @@ import (
 
 var errDropped = errors.New("the alert is dropped")
 
-// pageLabels returns the labels with which Alertmanager would get the rule's page.
-func pageLabels(f *facts, e *election, r rule) (model.LabelSet, error) {
-	alert := e.labels.Merge(r.Labels)
+// pageLabels returns the labels with which Alertmanager would get the rule's page. datname is empty unless the page
+// is about one database.
+func pageLabels(f *facts, e *election, r rule, datname string) (model.LabelSet, error) {
+	alert := model.LabelSet{"datname": model.LabelValue(datname)}.Merge(e.labels).Merge(r.Labels)
 	alert[model.AlertNameLabel] = model.LabelValue(r.Name)
 
 	for name, value := range r.Labels {
@@ -30,6 +31,13 @@ func pageLabels(f *facts, e *election, r rule) (model.LabelSet, error) {
 	}
 
 	return f.settings.outgoing(alert)
+}
+
+// isSilenced reports whether a silence mutes the alert that has these labels in Prometheus.
+func (f *facts) isSilenced(alert model.LabelSet) bool {
+	sent, err := f.settings.outgoing(alert)
+
+	return err == nil && len(f.routing.silencesOf(sent)) > 0
 }
 
 // chartTemplateEnd identifies the template with which the Helm chart sets an alert's namespace.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"io"
+	"slices"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/console"
 )
@@ -16,7 +17,7 @@ func Print(w io.Writer, format string, reports []Report) error {
 
 	const answers = "Page for no leader: %s. Page for two leaders: %s.\n"
 	out := bufio.NewWriter(w)
-	isAlone := len(reports) == 1
+	isAlone := !slices.ContainsFunc(reports, func(r Report) bool { return r.deployment() != reports[0].deployment() })
 
 	for _, r := range reports {
 		if !isAlone && r.urgency() == 0 {
@@ -34,6 +35,12 @@ func Print(w io.Writer, format string, reports []Report) error {
 	}
 
 	console.Printf(out, "\nNo test page was sent, so a wrong pager key would go unnoticed.\n")
+	if !isAlone {
+		console.Printf(out, "To see each step and the reason for each answer, pass --deployment.\n")
+	}
+	if reports[0].Failed() {
+		console.Printf(out, "After a fix or a restart, give Prometheus two scrapes before you ask again.\n")
+	}
 
 	return out.Flush()
 }

@@ -101,6 +101,9 @@ func (r *Report) urgency() int {
 
 func (r *Report) title() string { return title(r.Labels) }
 
+// deployment names the deployment of the election.
+func (r *Report) deployment() string { return title(r.Labels.Merge(model.LabelSet{"election": ""})) }
+
 // title names an election by its labels.
 func title(labels model.LabelSet) string {
 	labels = withoutEmpty(labels)

@@ -22,9 +22,10 @@ type routing struct {
 }
 
 type silence struct {
-	ID, EndsAt string
-	Matchers   []matcher
-	Status     struct{ State string }
+	ID, EndsAt         string
+	CreatedBy, Comment string
+	Matchers           []matcher
+	Status             struct{ State string }
 }
 
 // integrations returns the kinds of a receiver's integrations, such as pagerduty.
@@ -52,6 +53,7 @@ type route struct {
 	MatchRE  map[string]string `yaml:"match_re"`
 	Continue bool
 	Routes   []route
+	Wait     *model.Duration `yaml:"group_wait"`
 
 	// A child does not inherit these.
 	MuteTimes   []string `yaml:"mute_time_intervals"`
@@ -67,6 +69,7 @@ func (r route) follow(alert model.LabelSet) (ends []route) {
 		}
 
 		child.Receiver = cmp.Or(child.Receiver, r.Receiver)
+		child.Wait = cmp.Or(child.Wait, r.Wait)
 		ends = append(ends, child.follow(alert)...)
 
 		if !child.Continue {

@@ -31,8 +31,8 @@ func checkExporter(f *facts, e *election) []finding {
 		return found(note, affects, "%s does not show the lock of this election. Compare its locks with that of the "+
 			"replicas.", instances(onPrimary))
 	case len(e.witnesses()) == 0:
-		return found(e.outage(), noLeader, "%s does not deliver leader_lock_terms_total, so it cannot page alone. Scrape "+
-			"the replicas too.", instances(e.locks))
+		return found(e.outage(), noLeader, "%s does not deliver leader_lock_terms_total, so it cannot page alone. Keep "+
+			"leader_.* in its metric_relabel_configs, or scrape the replicas too.", instances(e.locks))
 	default:
 		return found(ok, neither, "%s watches database %s.", instances(e.locks), list(valuesOf(e.locks, "datname")))
 	}

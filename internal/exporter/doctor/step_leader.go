@@ -10,7 +10,7 @@ import (
 // checkLeader says who leads. Only the rules judge that, so a wrong sum fails once its page fires.
 func checkLeader(f *facts, e *election) []finding {
 	sum, claims := describeClaims(e)
-	isFree, lock := describeLock(f, e)
+	lacksHolder, lock := describeLock(f, e)
 	who := cmp.Or(strings.TrimSpace(claims+" "+lock), "Prometheus does not see who leads.")
 	firing := checkFiring(f, e)
 
@@ -19,8 +19,8 @@ func checkLeader(f *facts, e *election) []finding {
 		return append(found(note, noLeader, "%s Downtime is planned.", who), firing...)
 	case len(firing) > 0 || claims+lock == "":
 		return append(found(note, neither, "%s", who), firing...)
-	case isFree || claims != "" && sum != 1:
-		return found(notChecked, neither, "%s No page fires yet, and this may be a takeover. Ask again soon.", who)
+	case lacksHolder || claims != "" && sum != 1:
+		return found(notChecked, neither, "%s Unless this is a takeover, a page fires within minutes.", who)
 	default:
 		return found(ok, neither, "%s", who)
 	}
@@ -56,12 +56,21 @@ func describeClaims(e *election) (sum float64, text string) {
 }
 
 // describeLock says who holds the lock. If no exporter knows that, the text is empty.
-func describeLock(f *facts, e *election) (isFree bool, text string) {
+func describeLock(f *facts, e *election) (lacksHolder bool, text string) {
 	if len(e.locks) == 0 {
 		return false, ""
 	}
+	if shared := f.leaderLocks(e.own(f.shared)); len(shared) > 0 {
+		return true, fmt.Sprintf(`The lock is held in shared mode in database %s: see "leader-exporter locks".`,
+			list(valuesOf(shared, "datname")))
+	}
+
+	_, free := e.databasesWithPages()
 	if !slices.ContainsFunc(e.locks, func(s series) bool { return s.value() > 0 }) {
-		return true, fmt.Sprintf("The lock is free in database %s.", list(valuesOf(e.locks, "datname")))
+		free = valuesOf(e.locks, "datname")
+	}
+	if len(free) > 0 {
+		return true, fmt.Sprintf("The lock is free in database %s.", list(free))
 	}
 
 	names := valuesOf(f.leaderLocks(e.own(f.holders)), "application_name")
@@ -78,8 +87,7 @@ func checkFiring(f *facts, e *election) (findings []finding) {
 				continue
 			}
 
-			sent, err := f.settings.outgoing(alert.Labels)
-			if err == nil && len(f.routing.silencesOf(sent)) > 0 {
+			if f.isSilenced(alert.Labels) {
 				findings = append(findings, found(note, neither, "%s fires, but is silenced.", r.Name)...)
 				continue
 			}
@@ -96,7 +104,7 @@ func advice(e *election, r rule) string {
 	case r.Name == phantom:
 		return "Check that the exporter watches the database and the election of the replicas."
 	case r.Name == multiple:
-		return "Check that these replicas use one database, and that no other service has their labels."
+		return "Check that all replicas use one database, and that no other service has their labels."
 	case len(e.witnesses()) == 0:
 		return "Start the replicas. If you have removed or renamed this deployment, silence it for six hours."
 	default:

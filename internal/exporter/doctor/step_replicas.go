@@ -30,10 +30,13 @@ func checkCount(f *facts, e *election) []finding {
 	switch {
 	case len(valuesOf(recentGauges(f, e), "instance")) < f.Replicas:
 		return found(e.outage(), twoLeaders, "Prometheus has the gauge of %d of %d replicas (%s). Scrape each replica at "+
-			"its own address, with the same deployment label.", count, f.Replicas, cmp.Or(instances(e.gauges), "none"))
+			"its own address, with the same deployment and election labels.",
+			count, f.Replicas, cmp.Or(instances(e.gauges), "none"))
 	case count < f.Replicas:
 		return found(notChecked, twoLeaders, "Prometheus has the gauge of %d of %d replicas. The others may be "+
 			"restarting, so ask again in %v.", count, f.Replicas, model.Duration(2*e.window))
+	case count == 0 && len(e.pastGauges) > 0:
+		return found(notChecked, twoLeaders, "No replica publishes the gauge now. Ask again when they run.")
 	case count == 0:
 		return found(note, twoLeaders, "Prometheus has no replica's gauge, so it cannot see two leaders. If your replicas "+
 			"publish it, scrape them with the same deployment label.")
@@ -74,7 +77,7 @@ func checkDown(f *facts, e *election) (findings []finding) {
 
 	findings = slices.Concat(
 		cannotScrape(lasting, e.outage(), twoLeaders, "Start the replica, or correct or remove the target."),
-		cannotScrape(brief, notChecked, twoLeaders, "It may be starting, so ask again soon."))
+		cannotScrape(brief, notChecked, twoLeaders, "Unless it is just starting, check that it runs."))
 
 	const fix = "If that is a replica or the exporter, correct the target."
 	if f.Replicas > 0 { // the count shows whether a replica is missing
@@ -106,7 +109,8 @@ func checkDropped(f *facts, e *election) []finding {
 		return nil
 	}
 
-	return found(fail, twoLeaders, "The job %s drops the gauge of %s. Keep plexsphere_.* in its metric_relabel_configs.",
+	return found(fail, twoLeaders,
+		"The scrape job %s drops the gauge of %s. Keep plexsphere_.* in its metric_relabel_configs.",
 		list(valuesOf(dropped, "job")), instances(dropped))
 }
 

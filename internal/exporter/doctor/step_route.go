@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
@@ -31,19 +32,26 @@ func checkRoute(f *facts, e *election) (findings []finding) {
 		return found(notChecked, both, "There is no page to follow until the rules are ok.")
 	}
 
+	// A database without a leader may be retired, and its page silenced on purpose.
+	databases, _ := e.databasesWithPages()
+
 	for _, r := range e.rules {
-		if r.Name == missing || len(e.gauges) > 0 {
-			findings = append(findings, checkPage(f, e, r)...)
+		if r.Name == multiple && len(e.gauges) == 0 {
+			continue
+		}
+
+		for _, datname := range append([]string{""}, databases...) {
+			findings = append(findings, checkPage(f, e, r, datname)...)
 		}
 	}
 
 	return findings
 }
 
-func checkPage(f *facts, e *election, r rule) []finding {
+func checkPage(f *facts, e *election, r rule, datname string) []finding {
 	page := pageOf(r.Name)
 
-	switch alert, err := pageLabels(f, e, r); {
+	switch alert, err := pageLabels(f, e, r, datname); {
 	case errors.Is(err, errDropped):
 		return found(fail, page, "Prometheus drops %s. Correct its alert_relabel_configs.", r.Name)
 	case err != nil:
@@ -57,9 +65,11 @@ func checkPage(f *facts, e *election, r rule) []finding {
 	}
 }
 
-// checkReceivers requires one receiver that notifies somebody at all times.
+// checkReceivers requires one receiver that notifies somebody soon, and at all times.
 func checkReceivers(r routing, alert model.LabelSet, page pages) []finding {
-	var always, sometimes, never, intervals []string
+	const longestWait = model.Duration(15 * time.Minute)
+
+	var always, sometimes, never, intervals, waits []string
 	for _, end := range r.Route.follow(alert) {
 		kinds := r.integrations(end.Receiver)
 		times := slices.Concat(end.MuteTimes, end.ActiveTimes)
@@ -68,6 +78,8 @@ func checkReceivers(r routing, alert model.LabelSet, page pages) []finding {
 		switch {
 		case len(kinds) == 0:
 			never = append(never, end.Receiver)
+		case end.Wait != nil && *end.Wait > longestWait:
+			waits = append(waits, end.Wait.String())
 		case len(times) > 0:
 			sometimes = append(sometimes, receiver)
 			intervals = append(intervals, times...)
@@ -82,16 +94,19 @@ func checkReceivers(r routing, alert model.LabelSet, page pages) []finding {
 	case len(sometimes) > 0:
 		return found(notChecked, page, "The time interval %s can mute the route to %s. Check its times, or add a route "+
 			"without one.", list(intervals), list(sometimes))
+	case len(waits) > 0:
+		return found(fail, page, "The route holds %s back with a group_wait of %s. Set it to 30s.", name, list(waits))
 	default:
-		return found(fail, page, "%s goes to the receiver %q, which notifies nobody. In Alertmanager, put a route to your "+
-			"pager first.", alert, list(never))
+		return found(fail, page, "%s goes to the receiver %q, which notifies nobody. Give it an integration, or put a "+
+			"route to your pager first.", alert, list(never))
 	}
 }
 
 func checkMuting(r routing, alert model.LabelSet, page pages) (findings []finding) {
 	for _, s := range r.silencesOf(alert) {
-		findings = append(findings, found(fail, page, "A silence mutes the page until %s. To end it: "+
-			"amtool --alertmanager.url=%s silence expire %s", s.EndsAt, shellWord(r.address), shellWord(s.ID))...)
+		findings = append(findings, found(fail, page, "A silence by %.40s (%.60s) mutes the page until %s. To end it: "+
+			"amtool --alertmanager.url=%s silence expire %s",
+			s.CreatedBy, s.Comment, s.EndsAt, shellWord(r.address), shellWord(s.ID))...)
 	}
 
 	for i, inhibit := range r.InhibitRules {

@@ -49,8 +49,9 @@ func checkOtherLocks(f *facts, e *election) []finding {
 }
 
 func notLoaded(affects pages, name string) []finding {
-	return found(fail, affects, `Prometheus has no rule %s. Add the output of "leader-exporter rules" to rule_files, or `+
-		"correct the PrometheusRule's release label. If another program evaluates them, pass --rules.elsewhere.", name)
+	return found(fail, affects, `Prometheus has no rule %s. Check that rule_files matches the file from `+
+		`"leader-exporter rules", or in Kubernetes, the PrometheusRule's release label. If the rules run in another `+
+		"program, pass --rules.elsewhere.", name)
 }
 
 func checkRule(f *facts, e *election, name string) []finding {

@@ -5,6 +5,8 @@ route:
   group_interval: 1s
   routes:
     - {matchers: [deployment=unrouted]}
+    - {matchers: ['datname!=""']}
+    - {matchers: [deployment=delayed], group_wait: 30h, routes: [{receiver: pager}]}
     - {matchers: [deployment=timed], receiver: pager, mute_time_intervals: [sunday]}
     # Only a page that has passed each step in Prometheus has these labels.
     - {matchers: [severity=critical, owner=shop@lab, 'replica=""', 'zone=""', team=none], receiver: pager}

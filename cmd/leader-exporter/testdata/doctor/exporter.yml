@@ -8,3 +8,6 @@ targets:
   - {name: g, dsn: "postgres://nobody@$DOWN/none", labels: {deployment: no-database}}
   - {name: h, dsn: "$HOT_STANDBY", labels: {deployment: on-standby}}
   - {name: i, dsn: "$HOT_STANDBY", labels: {deployment: good}}
+  - {name: j, dsn: "$HELD", labels: {deployment: databases}, locks: [{key: "42", check_interval: none}]}
+  - {name: k, dsn: "$FREE", labels: {deployment: databases}, locks: [{key: "42", check_interval: none}]}
+  - {name: l, dsn: "$HELD", labels: {deployment: shared}, locks: [{key: "45"}]}

@@ -27,6 +27,9 @@ scrape_configs:
       - {targets: *healthy, labels: {deployment: discarded}}
       - {targets: *healthy, labels: {deployment: silenced}}
       - {targets: *healthy, labels: {deployment: timed}}
+      - {targets: *healthy, labels: {deployment: delayed}}
+      - {targets: [$GATED_STANDBY], labels: {deployment: silenced-and-gone}}
+      - {targets: [$GATED_STANDBY], labels: {deployment: gone}}
       - {targets: *healthy, labels: {deployment: sql}}
       - {targets: *healthy, labels: {deployment: inhibited}}
       - {targets: *healthy, labels: {deployment: wrong-database}}
