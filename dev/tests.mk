@@ -182,7 +182,7 @@ test-programs-dev:
 # Inject a fault into each of a dozen deployments and check that only the right alerts fire. Beside a compiler of the
 # same priority, the many replicas cannot connect to PostgreSQL within half a second.
 test-pages:
-	@$(TIMED) $(GO) -C dev $(LONG) -p 1 -v -run '^TestPages' $(call folders_with,Pages,dev)
+	@$(TIMED) $(GO) -C dev $(LONG) -p 1 -run '^TestPages' $(call folders_with,Pages,dev)
 
 # The lengths need frequent polls, which busy processors delay. So they are measured after the other episodes.
 EPISODES = $(GO) -C dev/e2e/scenarios $(LONG) -v

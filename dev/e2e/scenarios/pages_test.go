@@ -22,6 +22,8 @@ import (
 func TestPagesFireOnceAndResolve(t *testing.T) {
 	// Some scenarios cause short gaps on the way. A gap that pages may also warn, unless it is longer than this.
 	b := newTestbed(t, scenarios(), func(cfg *stack.Config) { cfg.EpisodeThreshold = 12 * time.Second })
+	b.scrapeAll(t)
+
 	const atOnce = 6 // more would keep two slow processors so busy that scrapes time out
 	var running sync.WaitGroup
 	free := make(chan struct{}, atOnce)
@@ -33,6 +35,7 @@ func TestPagesFireOnceAndResolve(t *testing.T) {
 			defer func() { <-free }()
 			defer next() // -run may leave the scenario out
 			t.Run(sc.name, func(t *testing.T) {
+				defer b.deployments[sc.name].showLogsIfFailed(t)
 				func() {
 					defer next()
 					b.deployments[sc.name].start(t)

@@ -61,17 +61,18 @@ func runTrials(t *testing.T, trials []trial) {
 			d.proxies[r.Name] = proxy
 			d.launchProbe(t, r)
 		}
-		all, b.scraped = append(all, d), append(b.scraped, d.Deployment)
+		all = append(all, d)
 	}
 	for _, d := range all {
 		d.AwaitClaim(t.Context())
 		must(t, d.StartExporter())
 	}
-	b.reload(t)
+	b.scrapeAll(t)
 	var running sync.WaitGroup
 	for i, d := range all {
 		running.Go(func() {
 			t.Run(d.Name, func(t *testing.T) {
+				defer d.showLogsIfFailed(t)
 				d.awaitAnswer(t, fmt.Sprintf(`count(sum_over_time(up{deployment=%q}[1m]) >= 2) == 3`, d.Name))
 				trials[i].play(t, d)
 			})

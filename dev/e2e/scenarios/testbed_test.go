@@ -36,7 +36,7 @@ type testbed struct {
 	deployments map[string]*testDeployment
 	// starting is held while processes start. Starting many at once would slow down the checks of the others.
 	starting sync.Mutex
-	scraped  []*stack.Deployment // guarded by starting
+	scraped  []*stack.Deployment // set by scrapeAll
 }
 
 // testDeployment is a deployment for one scenario. Its database has the same name.
@@ -104,19 +104,24 @@ func (b *testbed) newDeployment(t *testing.T, server *pgserver.Server, name stri
 		t.Fatal(err)
 	}
 	d.Watched = server.DSN(name)
-	t.Cleanup(func() {
-		d.stopAll(t)
-		if t.Failed() {
-			t.Logf("%s: exporter:\n%s", name, d.LogTail("leader-exporter"))
-			for _, r := range d.Replicas {
-				t.Logf("%s: %s:\n%s", name, r.Name, d.LogTail(r.Name))
-			}
-		}
-	})
+	t.Cleanup(func() { d.stopAll(t) })
 	return d
 }
 
-// start starts the replicas and the exporter. When a replica leads, Prometheus begins to scrape them.
+// showLogsIfFailed takes the deployment's own subtest, so that the logs of the others do not bury its failure.
+func (d *testDeployment) showLogsIfFailed(t *testing.T) {
+	t.Helper()
+	if !t.Failed() {
+		return
+	}
+
+	t.Logf("exporter:\n%s", d.LogTail("leader-exporter"))
+	for _, r := range d.Replicas {
+		t.Logf("%s:\n%s", r.Name, d.LogTail(r.Name))
+	}
+}
+
+// start starts the replicas and the exporter, and waits until Prometheus has seen all of them and their leader.
 func (d *testDeployment) start(t *testing.T) {
 	t.Helper()
 	d.starting.Lock()
@@ -125,16 +130,22 @@ func (d *testDeployment) start(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.awaitLeader(t)
-	d.scraped = append(d.scraped, d.Deployment)
-	d.reload(t)
 	d.await(t, "Prometheus scrapes all of "+d.Name, func() (bool, string) {
 		return d.Scrapes(context.Background(), d.Deployment), ""
 	})
+	d.awaitAnswer(t, fmt.Sprintf(
+		`plexsphere_background_leader{deployment=%q} == 1 and on (deployment) leader_lock_led == 1`, d.Name))
 }
 
-// reload makes Prometheus scrape the deployments that have started.
-func (b *testbed) reload(t *testing.T) {
+// scrapeAll makes Prometheus scrape all deployments, also those that start later. Call it once, before the first
+// fault: a reload interrupts the scrapes of every target, and the text of an alert would then lack a replica or the
+// holder.
+func (b *testbed) scrapeAll(t *testing.T) {
 	t.Helper()
+	for _, d := range b.deployments {
+		b.scraped = append(b.scraped, d.Deployment)
+	}
+
 	must(t, b.ConfigurePrometheus(b.scraped))
 	must(t, b.Running["prometheus"].Signal(syscall.SIGHUP))
 }
