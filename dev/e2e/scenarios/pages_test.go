@@ -59,6 +59,7 @@ func (b *testbed) play(t *testing.T, sc scenario) {
 	sc.inject(t, d)
 	injected := time.Since(begin)
 	fired := b.awaitAlerts(t, sc, stack.Firing)
+	b.requireDescriptions(t, sc)
 	repaired := time.Now()
 	sc.heal(t, d)
 	ended := b.awaitAlerts(t, sc, stack.Resolved)
@@ -96,6 +97,31 @@ func (b *testbed) awaitUpdate(t *testing.T, deployment, alert, status string) (a
 		return !at.IsZero(), fmt.Sprint(b.Receiver.After(0))
 	})
 	return at
+}
+
+// requireDescriptions fails the test unless the first notification of each alert describes the fault. A scrape that
+// times out on a busy machine rightly takes a replica or the holder out of that text. Only then does a later text
+// count, so call it before the repair.
+func (b *testbed) requireDescriptions(t *testing.T, sc scenario) {
+	t.Helper()
+	for _, want := range sc.alerts {
+		first := b.updatesOf(sc.name, want.alert)[0].Annotations["description"]
+		if strings.HasPrefix(first, want.description) {
+			continue
+		}
+
+		t.Logf("description of %s %q, want %q", want.alert, first, want.description)
+		_, timedOut, err := b.Query(t.Context(), "max_over_time(scrape_duration_seconds[20s]) >= 1")
+		must(t, err)
+		if !timedOut {
+			t.Fatal("no scrape has timed out that would explain it")
+		}
+
+		b.await(t, "Prometheus corrects the description", func() (bool, string) {
+			active, err := stack.Fetch(t.Context(), b.Prometheus, "/api/v1/alerts")
+			return strings.Contains(active, `"description":"`+want.description), fmt.Sprint(err)
+		})
+	}
 }
 
 // requireNothingElse fails the test unless each expected alert fired and was resolved once, with the right texts, and
@@ -142,9 +168,8 @@ func (want expected) require(t *testing.T, deployment string, got stack.AlertUpd
 	description := got.Annotations["description"]
 	isSentence := regexp.MustCompile(`^[A-Z].*\.$`).MatchString(description) &&
 		!regexp.MustCompile(`{{|<no value>|%!|  `).MatchString(description)
-	if !strings.HasPrefix(description, want.description) || !isSentence {
-		t.Errorf("%s: description of %s %q, want %q and a full sentence",
-			deployment, want.alert, description, want.description)
+	if !isSentence {
+		t.Errorf("%s: description of %s %q, want a full sentence", deployment, want.alert, description)
 	}
 	annotations := map[string]string{
 		"summary": want.summary, "description": description, "runbook_url": runbooks + want.alert + ".md",
