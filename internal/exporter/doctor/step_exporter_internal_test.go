@@ -1,0 +1,36 @@
+package doctor
+
+import "slices"
+
+func exporterRows() []row {
+	stop := func(s *setup) {
+		past := s.pastExporters
+		onlyReplicas(s)
+		s.pastExporters = past
+		s.staysDown(exporter)
+	}
+	cutOff := func(s *setup) { s.pastExporters = s.series(exporter, 1, 0) }
+	demote := func(s *setup) { s.standbys = s.series(exporter, 1) }
+	sqlExporter := func(s *setup) { s.watched = nil }
+
+	return slices.Concat([]row{
+		{"no exporter", "yes yes 0", "note exporter No exporter", onlyReplicas},
+		{"exporter is down", "yes yes 1", "Start the exporter", stop},
+		{"database is down", "yes yes 1", "database of target main", cutOff},
+		{"hot standby", "yes yes 1", "hot standby", demote},
+		{"standby beside the primary", "yes yes 0", "", func(s *setup) {
+			s.standbys = s.series(exporter+`target="standby"`, 1, 1)
+			s.exporters = append(s.exporters, s.standbys...)
+			s.pastExporters = append(s.pastExporters, s.standbys...)
+		}},
+		{"other election", "yes yes 0", "note exporter .*does not show the lock", func(s *setup) {
+			s.locks = s.series(appLock+`election="mail"`, 1)
+		}},
+		{"SQL exporter", "yes yes 0", "", sqlExporter},
+	}, from(onlyExporter, []row{
+		{"only exporter is down", "no no 1", "Start the exporter", stop},
+		{"only exporter without its database", "no no 1", "database of target main", cutOff},
+		{"only exporter on a standby", "no no 1", "hot standby", demote},
+		{"only an SQL exporter", "no no 1", "leader_lock_terms_total", sqlExporter},
+	}))
+}

@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"slices"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+)
+
+func leaderRows() []row {
+	return slices.Concat([]row{
+		{"healthy", "yes yes 0", "", asShipped},
+		{"named deployment", "yes yes 0", `ok leader The sum is 1 \(api-1\). The lock is held by first`, func(s *setup) {
+			s.Deployment = "prod"
+		}},
+		{"mistyped deployment", "no no 1", `Known deployments: .*"prod"`, func(s *setup) { s.Deployment = "prdo" }},
+		{"holder without a name", "yes yes 0", "ok leader .*without a name", func(s *setup) { s.holders = nil }},
+		{"leader in two jobs", "yes yes 0", "", func(s *setup) { s.replica(api1+`job="again"`, 1, 1) }},
+		{"leader of another election", "yes yes 0", "", func(s *setup) { s.replica(api2+`election="mail"`, 1, 1) }},
+		{"leader of another deployment", "yes yes 0", "", func(s *setup) { s.replica(api3+`deployment="test"`, 1, 1) }},
+		{"second leader", "yes yes 0", "not checked leader The sum is 2", func(s *setup) { s.replica(api3, 1, 1) }},
+		{"no claim", "yes yes 0", "not checked leader The sum is 0", func(s *setup) {
+			s.pastGauges[0].samples[1].Value = 0
+		}},
+		{"free lock", "yes yes 0", "not checked leader .*free in database app", func(s *setup) {
+			s.locks = s.series(appLock, 0)
+		}},
+		{"shared lock", "yes yes 0", "not checked leader .*shared mode", func(s *setup) { s.shared = s.series(appLock, 1) }},
+		{"planned downtime", "no yes 0", "note leader .*planned", func(s *setup) { s.planned = s.series(prod, 1) }},
+		{"downtime of another deployment", "yes yes 0", "", func(s *setup) { s.planned = s.series(`deployment="x"`, 1) }},
+		{"missing fires", "yes yes 1", "Missing fires.*runbook", func(s *setup) { s.fire(missing, prod) }},
+		{"multiple fires", "yes yes 1", "Multiple fires.*one database", func(s *setup) { s.fire(multiple, prod) }},
+		{"phantom fires", "yes yes 1", "Phantom fires.*exporter watches", func(s *setup) { s.fire(phantom, prod) }},
+		{"pending alert", "yes yes 0", "", func(s *setup) { s.fire(missing, prod).State = v1.AlertStatePending }},
+		{"alert of another election", "yes yes 0", "", func(s *setup) { s.fire(missing, prod+`election="mail"`) }},
+	}, from(onlyExporter, []row{
+		{"one of two databases is free", "yes no 0", `not checked leader .*free in database old\.`, func(s *setup) {
+			s.lock(appLock+`datname="old"`, 0)
+		}},
+		{"retired database", "yes no 0", "note leader .*fires, but is silenced", func(s *setup) {
+			s.lock(appLock+`datname="old"`, 0)
+			s.fire(missing, prod+`datname="old"`)
+			s.silence("active", `datname="old"`)
+		}},
+	}), from(onlyReplicas, []row{
+		{"outage", "no ? 1", "Missing fires. Start the replicas", func(s *setup) {
+			s.gauges = nil
+			s.fire(missing, prod)
+		}},
+		{"retired deployment", "no no 0", "note replicas .*0 of 3", func(s *setup) {
+			s.Replicas = 3
+			s.gauges = nil
+			s.silence("active", prod)
+		}},
+	}))
+}

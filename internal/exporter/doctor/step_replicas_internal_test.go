@@ -1,0 +1,86 @@
+package doctor
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+)
+
+func replicaRows() []row { return slices.Concat(countRows(), targetRows(), gaugeRows()) }
+
+func countRows() []row {
+	return slices.Concat([]row{
+		{"all replicas", "yes yes 0", "ok replicas 2 replicas", expectsTwo},
+		{"too few replicas", "yes no 1", "2 of 3 replicas .api-1, api-2", func(s *setup) { s.Replicas = 3 }},
+		{"one gauge", "yes ? 0", "Only api-1 publishes", func(s *setup) { s.gauges = s.gauges[:1] }},
+		{"one replica", "yes yes 0", "ok replicas 1 replica ", func(s *setup) {
+			s.Replicas = 1
+			s.gauges = s.gauges[:1]
+		}},
+		{"replicas have stopped", "yes ? 0", "No replica publishes", func(s *setup) { s.gauges = nil }},
+		{"only the exporter", "yes no 0", "note replicas .*cannot see two leaders", onlyExporter},
+	}, from(expectsTwo, []row{
+		{"restarting replica", "yes ? 0", "may be restarting", func(s *setup) { s.gauges = s.gauges[:1] }},
+		{"one missed scrape", "yes yes 0", "", func(s *setup) { age(s.pastGauges[1].samples, 110*time.Second) }},
+		{"overdue series", "yes ? 0", "1 of 2", func(s *setup) { age(s.pastGauges[1].samples, 130*time.Second) }},
+		{"ended series", "yes no 1", "1 of 2", func(s *setup) { age(s.pastGauges[1].samples, 250*time.Second) }},
+	}))
+}
+
+func targetRows() []row {
+	const other = prod + `job="cache" instance="cache-1"`
+
+	return slices.Concat([]row{
+		{"replica stays down", "yes no 1", `cannot scrape api-3 \(job api\): EOF`, func(s *setup) { s.staysDown(api3) }},
+		{"replica starts", "yes ? 0", "just starting", func(s *setup) { s.target(api3, v1.HealthBad) }},
+		{"replica has just stopped", "yes ? 0", "just starting", func(s *setup) { s.staysDown(api2) }},
+		{"replica is down as planned", "no no 0", "note replicas .*api-3", func(s *setup) {
+			s.planned = s.series(prod, 1)
+			s.staysDown(api3)
+		}},
+		{"new target", "yes yes 0", "", func(s *setup) { s.target(api3, v1.HealthUnknown) }},
+		{"other job is down", "yes ? 0", "cache-1.*Pass --replicas", func(s *setup) { s.staysDown(other) }},
+		{"other deployment is down", "yes yes 0", "", func(s *setup) { s.staysDown(api3 + `deployment="test"`) }},
+		{"unknown targets", "yes ? 0", "not checked replicas .*refused", func(s *setup) { s.targetsErr = errRefused }},
+		{"dropped gauge", "yes no 1", "job strict drops the gauge of api-3", func(s *setup) { s.drops() }},
+		{"filtered target without a gauge", "yes yes 0", "", func(s *setup) {
+			s.drops()
+			s.serving = nil
+		}},
+		{"filtered relay", "yes yes 0", "", func(s *setup) {
+			s.drops()
+			s.prometheus("scrape_configs: [{job_name: strict, honor_labels: true}]")
+		}},
+		{"gauge that another job stores", "yes yes 0", "", func(s *setup) {
+			s.drops()
+			s.replica(api3, 0, 0)
+		}},
+	}, from(expectsTwo, []row{
+		{"other job is down beside all replicas", "yes yes 0", "note .*cache-1", func(s *setup) { s.staysDown(other) }},
+		{"replica of another election is down", "yes yes 0", "note .*api-3", func(s *setup) {
+			s.replica(api3+`election="mail"`, 1, 1)
+			s.staysDown(api3)
+		}},
+	}))
+}
+
+func gaugeRows() []row {
+	return slices.Concat([]row{
+		{"two pods as one", "yes no 1", `instance="api-2".*b.api-2`, func(s *setup) { s.replica(api2+`pod="b."`, 0, 0) }},
+		{"relay", "yes no 1", "honor_labels", func(s *setup) { s.replica(api2+`exported_instance="b"`, 0, 0) }},
+		{"workers", "yes no 1", "livesum", func(s *setup) { s.replica(api2+`pid="7"`, 0, 0) }},
+		{"load balancer", "yes no 1", "api-3 has changed 3 times", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
+		{"short term", "yes yes 0", "", func(s *setup) { s.replica(api3, 0, 1, 0) }},
+		{"changes with the leader", "yes yes 0", "", func(s *setup) {
+			s.newTerms = s.series(appLock, 1)
+			s.replica(api3, 1, 0, 1, 0)
+		}},
+		{"NaN", "yes no 1", "api-3 is NaN", func(s *setup) { s.replica(api3, 0, model.SampleValue(math.NaN())) }},
+		{"Pushgateway", "no yes 1", "Pushgateway", func(s *setup) { s.pushed = s.series(api1, 1) }},
+	}, from(onlyReplicas, []row{
+		{"rollout", "yes yes 0", "ok replicas 3", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
+	}))
+}

@@ -1,0 +1,66 @@
+package doctor
+
+import "slices"
+
+func routeRows() []row { return slices.Concat(linkRows(), labelRows(), receiverRows(), mutingRows()) }
+
+func labelRows() []row {
+	needsLabel := func(s *setup) {
+		s.routing.Receivers = append(s.routing.Receivers, map[string]any{"name": "nobody"})
+		s.routes(`{matchers: ['namespace="shop"', 'severity="critical"'], receiver: pager}, {receiver: nobody}`)
+	}
+
+	return slices.Concat([]row{
+		{"unknown settings", "? ? 0", "not checked route .*refused", func(s *setup) { s.settingsErr = errRefused }},
+		{"unknown routes", "? ? 0", "refused.*--alertmanager.url", func(s *setup) { s.routingErr = errRefused }},
+		{"dropped alert", "yes no 1", "drops .*Multiple", func(s *setup) {
+			s.relabel("action: drop, source_labels: [alertname], regex: .*Multiple")
+		}},
+		{"kept alert", "no yes 1", "drops .*Missing", func(s *setup) {
+			s.relabel("action: keep, source_labels: [alertname], regex: .*Multiple")
+		}},
+		{"dropped label", "yes yes 0", "goes to tickets", func(s *setup) { s.relabel("action: labeldrop, regex: severity") }},
+		{"unknown action", "? ? 0", "action hashmod", func(s *setup) { s.relabel("action: hashmod") }},
+		{"relabeling of the only entry", "no no 1", "drops", func(s *setup) {
+			s.prometheus("alerting: {alertmanagers: [{alert_relabel_configs: [{action: drop}]}]}")
+		}},
+		{"relabeling of one entry", "? ? 0", "their own alert_relabel_configs", func(s *setup) {
+			s.prometheus("alerting: {alertmanagers: [{}, {alert_relabel_configs: [{action: drop}]}]}")
+		}},
+		{"templated label", "? yes 0", "team is a template", func(s *setup) {
+			s.rules[0].Labels = labelsOf(`team="{{ $labels.team }}"`)
+		}},
+	}, from(needsLabel, []row{
+		{"route needs a label", "no no 1", `"nobody", which notifies nobody`, asShipped},
+		{"external label", "yes yes 0", "", func(s *setup) {
+			s.prometheus("global: {external_labels: {namespace: shop, severity: ignored}}")
+		}},
+		{"replaced label", "yes yes 0", "", func(s *setup) {
+			s.relabel("action: replace, target_label: namespace, replacement: shop")
+		}},
+	}))
+}
+
+func mutingRows() []row {
+	return slices.Concat([]row{
+		{"silence", "no no 1", "by me .why.*manager-1:9093' silence expire '7'", func(s *setup) {
+			s.silence("active", prod)
+		}},
+		{"silence of one alert", "yes no 1", "silence", func(s *setup) { s.silence("active", `alertname=~".*Multiple"`) }},
+		{"expired silence", "yes yes 0", "", func(s *setup) { s.silence("expired", prod) }},
+		{"future silence", "yes yes 0", "", func(s *setup) { s.silence("pending", prod) }},
+		{"other silence", "yes yes 0", "", func(s *setup) { s.silence("active", `deployment=~"pro|test"`) }},
+		{"possible inhibition", "? ? 0", "Entry 1 of inhibit_rules", func(s *setup) {
+			s.inhibit(`source_match: {alertname: DiskFull}`)
+		}},
+		{"inhibited warnings", "yes yes 0", "", func(s *setup) { s.inhibit(`target_match: {severity: warning}`) }},
+		{"excluded from inhibition", "yes yes 0", "", func(s *setup) {
+			s.inhibit(`target_matchers: ['alertname!~"Background.*"']`)
+		}},
+	}, from(onlyExporter, []row{
+		{"silenced database", "no no 1", "silence", func(s *setup) {
+			s.lock(appLock+`datname="mail"`, 1)
+			s.silence("active", `datname="mail"`)
+		}},
+	}))
+}

@@ -1,0 +1,48 @@
+package doctor
+
+import (
+	"slices"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+)
+
+func ruleRows() []row {
+	scrapedEvery := func(interval time.Duration) func(*setup) {
+		return func(s *setup) { age(s.pastExporters[0].samples[:1], interval-15*time.Second) }
+	}
+	otherLock := func(s *setup) {
+		onlyExporter(s)
+		s.locks = s.series(appLock+`lock="import"`, 1)
+		s.watched = s.locks
+	}
+
+	return slices.Concat([]row{
+		{"rules elsewhere", "? ? 0", "not checked rules .*elsewhere", func(s *setup) { s.RulesElsewhere = true }},
+		{"unknown rules", "? ? 0", "not checked rules .*refused", func(s *setup) { s.rulesErr = errRefused }},
+		{"no rules", "no no 1", "no rule .*Missing or", func(s *setup) { s.rules = nil }},
+		{"one rule", "yes no 1", "no rule .*Multiple", func(s *setup) { s.rules = s.rules[:1] }},
+		{"rule misses a replica", "yes no 1", "No rule selects all", func(s *setup) {
+			s.rules[1].gauges = parseMatchers(`instance="api-1"`)
+		}},
+		{"rule fails", "no yes 1", "Missing fails: too many samples", func(s *setup) {
+			s.rules[0].Health = v1.RuleHealthBad
+			s.rules[0].LastError = "too many samples"
+		}},
+		{"own expression", "? yes 0", "unknown expression", func(s *setup) {
+			s.rules[0].Query = "sum(" + gauge + ") == 0"
+			s.rules[0] = readRule(s.rules[0].AlertingRule)
+		}},
+		{"new rule", "yes ? 0", "not evaluated", func(s *setup) { s.rules[1].Health = v1.RuleHealthUnknown }},
+		{"first scrape", "? ? 0", "job new is unknown", func(s *setup) { s.replica(api3+`job="new"`, 0) }},
+		{"scrapes with jitter", "yes yes 0", "", scrapedEvery(61 * time.Second)},
+		{"slow scrapes", "no no 1", "exporter is scraped every 1m10s", scrapedEvery(70 * time.Second)},
+		{"failed scrapes", "yes yes 0", "", func(s *setup) { age(s.pastGauges[0].samples[:1], 2*time.Minute) }},
+		{"rules for faster scrapes", "no no 1", "need 5s", func(s *setup) { s.rules[1].window = 10 * time.Second }},
+	}, from(otherLock, []row{
+		{"lock without a rule", "no no 1", "No rule covers the lock import", asShipped},
+		{"lock with its own rule", "no no 0", "your own rules", func(s *setup) {
+			s.otherAlerts = []string{`leader_lock_term_age_seconds{lock="import"} > 300`}
+		}},
+	}))
+}
