@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
@@ -24,6 +25,8 @@ type election struct {
 	gauges, pastGauges       []series // both have their past samples, but only the former are still scraped
 	exporters, pastExporters []series // likewise
 	locks, watched           []series
+
+	down []v1.ActiveTarget // of all deployments
 }
 
 // findElections returns the elections that the user has asked for. If there is none, it returns an unknown one.
@@ -40,7 +43,9 @@ func findElections(f *facts) []*election {
 		all = append(all, e)
 	}
 
+	down := f.downTargets()
 	for _, e := range all {
+		e.down = down
 		e.collect(f)
 	}
 
@@ -94,7 +99,7 @@ func newElection(labels model.LabelSet, by []model.LabelName) *election {
 		by = []model.LabelName{"deployment", "election"}
 	}
 
-	e := &election{labels: model.LabelSet{}, window: 2 * time.Minute} // as in the shipped rules
+	e := &election{labels: model.LabelSet{}, window: shippedWindow}
 	for _, name := range by {
 		e.labels[name] = labels[name]
 		if name != "election" {
@@ -162,6 +167,16 @@ func (e *election) witnesses() []series {
 	}
 
 	return e.watched
+}
+
+// needsExporter reports whether only an exporter could page for no leader. The rule remembers replicas that have gone,
+// and for longer than the queries look back.
+func (e *election) needsExporter(f *facts) bool {
+	fires := func(r rule) bool {
+		return r.Name == missing && slices.ContainsFunc(r.firing(), func(a *v1.Alert) bool { return e.owns(a.Labels) })
+	}
+
+	return len(e.pastGauges) == 0 && !slices.ContainsFunc(f.rules, fires)
 }
 
 // databasesWithPages returns the databases that have a page of their own, by whether their lock is held. That is each

@@ -27,7 +27,7 @@ const (
 	manager2 = "http://manager-2:9093/api/v2/alerts"
 )
 
-var errRefused = errors.New("refused")
+var errRefused = errors.New(`remote_read: Post "http://me:s3cret@store/?token=s3cret": refused`)
 
 // setup has the methods with which a row changes the facts.
 type setup struct {

@@ -27,6 +27,10 @@ func exporterRows() []row {
 			s.locks = s.series(appLock+`election="mail"`, 1)
 		}},
 		{"SQL exporter", "yes yes 0", "", sqlExporter},
+		{"outage beside an SQL exporter", "? ? 0", "ok exporter", func(s *setup) {
+			sqlExporter(s)
+			s.gauges = nil
+		}},
 	}, from(onlyExporter, []row{
 		{"only exporter is down", "no no 1", "Start the exporter", stop},
 		{"only exporter without its database", "no no 1", "database of target main", cutOff},

@@ -25,6 +25,11 @@ func leaderRows() []row {
 			s.locks = s.series(appLock, 0)
 		}},
 		{"shared lock", "yes yes 0", "not checked leader .*shared mode", func(s *setup) { s.shared = s.series(appLock, 1) }},
+		{"psql on the lock", "yes yes 0", "not checked leader .*app does not lead", func(s *setup) {
+			s.blocked = s.series(appLock, 1)
+		}},
+		{"psql on another lock", "yes yes 0", "", func(s *setup) { s.blocked = s.series(appLock+`lock="import"`, 1) }},
+		{"dead store", "yes yes 0", "note leader .*refused", func(s *setup) { s.warning = errRefused.Error() }},
 		{"planned downtime", "no yes 0", "note leader .*planned", func(s *setup) { s.planned = s.series(prod, 1) }},
 		{"downtime of another deployment", "yes yes 0", "", func(s *setup) { s.planned = s.series(`deployment="x"`, 1) }},
 		{"missing fires", "yes yes 1", "Missing fires.*runbook", func(s *setup) { s.fire(missing, prod) }},
@@ -42,11 +47,20 @@ func leaderRows() []row {
 			s.silence("active", `datname="old"`)
 		}},
 	}), from(onlyReplicas, []row{
-		{"outage", "no ? 1", "Missing fires. Start the replicas", func(s *setup) {
+		{"outage", "? ? 1", "Missing fires. Start the replicas", func(s *setup) {
 			s.gauges = nil
 			s.fire(missing, prod)
 		}},
-		{"retired deployment", "no no 0", "note replicas .*0 of 3", func(s *setup) {
+		{"new outage", "? ? 0", "note exporter", func(s *setup) { s.gauges = nil }},
+		{"long outage", "? no 1", "Missing fires", func(s *setup) {
+			onlyExporter(s)
+			s.fire(missing, prod)
+		}},
+		{"outage beside another lock", "? ? 0", "no series to read", func(s *setup) {
+			s.gauges = nil
+			s.lock(appLock+`lock="import"`, 0)
+		}},
+		{"retired deployment", "? no 0", "note replicas .*0 of 3", func(s *setup) {
 			s.Replicas = 3
 			s.gauges = nil
 			s.silence("active", prod)

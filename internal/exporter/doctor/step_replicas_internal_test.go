@@ -1,12 +1,10 @@
 package doctor
 
 import (
-	"math"
 	"slices"
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
-	"github.com/prometheus/common/model"
 )
 
 func replicaRows() []row { return slices.Concat(countRows(), targetRows(), gaugeRows()) }
@@ -45,6 +43,23 @@ func targetRows() []row {
 		{"other job is down", "yes ? 0", "cache-1.*Pass --replicas", func(s *setup) { s.staysDown(other) }},
 		{"other deployment is down", "yes yes 0", "", func(s *setup) { s.staysDown(api3 + `deployment="test"`) }},
 		{"unknown targets", "yes ? 0", "not checked replicas .*refused", func(s *setup) { s.targetsErr = errRefused }},
+		{"down before a restart", "yes ? 0", "api-3", func(s *setup) { s.staysDown(api3).Health = v1.HealthUnknown }},
+		{"down without a list", "yes no 1", "fail replicas .*api-3.*up is 0", func(s *setup) {
+			s.staysDown(api3)
+			s.targets = nil
+			s.targetsErr = errRefused
+		}},
+		{"removed target", "yes yes 0", "", func(s *setup) { s.longTried = s.series(api3, 0) }},
+		{"error with a response", "yes no 1", `401\. Start`, func(s *setup) {
+			s.staysDown(api3).LastError = `scraping "http://api-3/?token=s3cret": 401; response body: "s3cret is wrong"`
+		}},
+		{"no metadata", "yes yes 0", "", func(s *setup) { s.servingErr = errRefused }},
+		{"filtered job without metadata", "yes ? 0", "strict drops some", func(s *setup) {
+			s.drops()
+			s.servingErr = errRefused
+		}},
+		{"filtered federation", "yes yes 0", "", func(s *setup) { s.drops().ScrapeURL = "http://a/federate?match=b" }},
+		{"host named federated", "yes no 1", "drops", func(s *setup) { s.drops().ScrapeURL = "http://federated/metrics" }},
 		{"dropped gauge", "yes no 1", "job strict drops the gauge of api-3", func(s *setup) { s.drops() }},
 		{"filtered target without a gauge", "yes yes 0", "", func(s *setup) {
 			s.drops()
@@ -64,23 +79,5 @@ func targetRows() []row {
 			s.replica(api3+`election="mail"`, 1, 1)
 			s.staysDown(api3)
 		}},
-	}))
-}
-
-func gaugeRows() []row {
-	return slices.Concat([]row{
-		{"two pods as one", "yes no 1", `instance="api-2".*b.api-2`, func(s *setup) { s.replica(api2+`pod="b."`, 0, 0) }},
-		{"relay", "yes no 1", "honor_labels", func(s *setup) { s.replica(api2+`exported_instance="b"`, 0, 0) }},
-		{"workers", "yes no 1", "livesum", func(s *setup) { s.replica(api2+`pid="7"`, 0, 0) }},
-		{"load balancer", "yes no 1", "api-3 has changed 3 times", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
-		{"short term", "yes yes 0", "", func(s *setup) { s.replica(api3, 0, 1, 0) }},
-		{"changes with the leader", "yes yes 0", "", func(s *setup) {
-			s.newTerms = s.series(appLock, 1)
-			s.replica(api3, 1, 0, 1, 0)
-		}},
-		{"NaN", "yes no 1", "api-3 is NaN", func(s *setup) { s.replica(api3, 0, model.SampleValue(math.NaN())) }},
-		{"Pushgateway", "no yes 1", "Pushgateway", func(s *setup) { s.pushed = s.series(api1, 1) }},
-	}, from(onlyReplicas, []row{
-		{"rollout", "yes yes 0", "ok replicas 3", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
 	}))
 }

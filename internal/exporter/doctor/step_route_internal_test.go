@@ -12,7 +12,11 @@ func labelRows() []row {
 
 	return slices.Concat([]row{
 		{"unknown settings", "? ? 0", "not checked route .*refused", func(s *setup) { s.settingsErr = errRefused }},
-		{"unknown routes", "? ? 0", "refused.*--alertmanager.url", func(s *setup) { s.routingErr = errRefused }},
+		{"another store", "? ? 0", "not checked route .*amtool", func(s *setup) {
+			s.sendsTo = nil
+			s.sendsToErr = errRefused
+		}},
+		{"unknown routes", "? ? 0", "path_prefix.*--alertmanager.url", func(s *setup) { s.routingErr = errTimeout }},
 		{"dropped alert", "yes no 1", "drops .*Multiple", func(s *setup) {
 			s.relabel("action: drop, source_labels: [alertname], regex: .*Multiple")
 		}},
@@ -47,6 +51,7 @@ func mutingRows() []row {
 			s.silence("active", prod)
 		}},
 		{"silence of one alert", "yes no 1", "silence", func(s *setup) { s.silence("active", `alertname=~".*Multiple"`) }},
+		{"unknown silences", "? ? 0", "goes to pager.*\n.*refused", func(s *setup) { s.routing.silencesErr = errRefused }},
 		{"expired silence", "yes yes 0", "", func(s *setup) { s.silence("expired", prod) }},
 		{"future silence", "yes yes 0", "", func(s *setup) { s.silence("pending", prod) }},
 		{"other silence", "yes yes 0", "", func(s *setup) { s.silence("active", `deployment=~"pro|test"`) }},

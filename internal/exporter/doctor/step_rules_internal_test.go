@@ -20,14 +20,15 @@ func ruleRows() []row {
 	return slices.Concat([]row{
 		{"rules elsewhere", "? ? 0", "not checked rules .*elsewhere", func(s *setup) { s.RulesElsewhere = true }},
 		{"unknown rules", "? ? 0", "not checked rules .*refused", func(s *setup) { s.rulesErr = errRefused }},
+		{"unknown other rules", "yes yes 0", "", func(s *setup) { s.otherAlertsErr = errRefused }},
 		{"no rules", "no no 1", "no rule .*Missing or", func(s *setup) { s.rules = nil }},
 		{"one rule", "yes no 1", "no rule .*Multiple", func(s *setup) { s.rules = s.rules[:1] }},
 		{"rule misses a replica", "yes no 1", "No rule selects all", func(s *setup) {
 			s.rules[1].gauges = parseMatchers(`instance="api-1"`)
 		}},
-		{"rule fails", "no yes 1", "Missing fails: too many samples", func(s *setup) {
+		{"rule fails", "no yes 1", "Missing fails: remote_read: refused", func(s *setup) {
 			s.rules[0].Health = v1.RuleHealthBad
-			s.rules[0].LastError = "too many samples"
+			s.rules[0].LastError = errRefused.Error()
 		}},
 		{"own expression", "? yes 0", "unknown expression", func(s *setup) {
 			s.rules[0].Query = "sum(" + gauge + ") == 0"
@@ -41,6 +42,7 @@ func ruleRows() []row {
 		{"rules for faster scrapes", "no no 1", "need 5s", func(s *setup) { s.rules[1].window = 10 * time.Second }},
 	}, from(otherLock, []row{
 		{"lock without a rule", "no no 1", "No rule covers the lock import", asShipped},
+		{"lock with unknown rules", "no no 0", "refused", func(s *setup) { s.otherAlertsErr = errRefused }},
 		{"lock with its own rule", "no no 0", "your own rules", func(s *setup) {
 			s.otherAlerts = []string{`leader_lock_term_age_seconds{lock="import"} > 300`}
 		}},

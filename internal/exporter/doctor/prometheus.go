@@ -1,0 +1,152 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+)
+
+// readPrometheus fails only if it cannot read the series of this project.
+func (f *facts) readPrometheus(ctx context.Context) error {
+	if err := f.readSeries(ctx); err != nil {
+		return err
+	}
+
+	f.readTargets(ctx)
+	f.readSettings(ctx)
+	f.rulesErr = f.readRules(ctx)
+	f.otherAlertsErr = f.readOtherRules(ctx)
+
+	f.unsent, _ = f.query(ctx, "increase(prometheus_notifications_errors_total[3m]) > 0")
+	f.frozen, _ = f.query(ctx, f.frozenClocks())
+
+	return nil
+}
+
+// readSeries also sets the moment for which all queries are evaluated.
+func (f *facts) readSeries(ctx context.Context) error {
+	clock, err := f.query(ctx, "vector(1)")
+	if err != nil {
+		return err
+	}
+	if len(clock) != 1 {
+		return errForeign
+	}
+	f.now = clock[0].lastSeen()
+
+	for _, q := range []question{
+		{&f.pushed, gauge + " and on (job, instance) push_time_seconds"},
+		{&f.planned, "max_over_time(background_leader_planned_downtime[2m]) == 1"},
+		{&f.gauges, gauge},
+		{&f.pastGauges, gauge + past},
+		{&f.exporters, "leader_lock_up"},
+		{&f.pastExporters, "leader_lock_up" + past},
+		{&f.standbys, "leader_lock_database_in_recovery == 1"},
+		{&f.locks, "leader_lock_held"},          // absent while the lock's state is unknown
+		{&f.watched, "leader_lock_terms_total"}, // other SQL exporters lack it
+		{&f.holders, "leader_lock_holder_info"},
+		{&f.shared, "leader_lock_holders > 0 and leader_lock_held == 0"},
+		{&f.blocked, "leader_lock_held == 1 and leader_lock_led == 0"},
+		{&f.newTerms, "ceil(increase(leader_lock_terms_total" + past + "))"},
+	} {
+		*q.result, err = f.query(ctx, q.expression)
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+type question struct {
+	result     *[]series
+	expression string
+}
+
+// readTargets reads what grows with the targets of other teams. It keeps each answer that it gets.
+func (f *facts) readTargets(ctx context.Context) {
+	// In Kubernetes, dropped targets would be most of the answer.
+	targets, err := v1.NewAPI(f.Prometheus.with(url.Values{"state": {"active"}})).Targets(ctx)
+	f.targets = targets.Active
+	f.targetsErr = err
+
+	if err == nil { // without the list, a relay of the gauge would pass for a replica
+		f.serving, f.servingErr = v1.NewAPI(f.Prometheus).TargetsMetadata(ctx, "", gauge, "")
+	}
+
+	for _, q := range []question{
+		{&f.filtered, "scrape_samples_scraped > scrape_samples_post_metric_relabeling unless on (job, instance) " + gauge},
+		{&f.longTried, "up == 0 and count_over_time(up" + past + ") > 3"},
+	} {
+		*q.result, err = f.query(ctx, q.expression)
+		f.targetsErr = cmp.Or(f.targetsErr, err)
+	}
+}
+
+func (f *facts) readRules(ctx context.Context) error {
+	ours := []string{missing, multiple, phantom}
+
+	all, err := f.Prometheus.rules(ctx, url.Values{"rule_name[]": ours})
+	if err != nil {
+		return err
+	}
+
+	for _, r := range all {
+		if slices.Contains(ours, r.Name) { // Prometheus filters by name only since 2.44
+			f.rules = append(f.rules, readRule(r.AlertingRule))
+		}
+	}
+
+	if len(f.rules) == 0 {
+		return f.notPrometheus() // only a real Prometheus proves with an empty list that no rules run
+	}
+
+	return nil
+}
+
+// readOtherRules asks for all rules, but only if ours leave out a lock.
+func (f *facts) readOtherRules(ctx context.Context) error {
+	if len(f.leaderLocks(f.watched)) == len(f.watched) {
+		return nil
+	}
+
+	all, err := f.Prometheus.rules(ctx, url.Values{"exclude_alerts": {"true"}})
+	for _, r := range all {
+		f.otherAlerts = append(f.otherAlerts, r.Query)
+	}
+
+	return err
+}
+
+// rules returns the alerting rules, without parsing their expressions.
+func (s Server) rules(ctx context.Context, selection url.Values) (all []rule, err error) {
+	result, err := v1.NewAPI(s.with(selection).with(url.Values{"type": {"alert"}})).Rules(ctx, nil)
+	for _, group := range result.Groups {
+		for _, loaded := range group.Rules {
+			if alert, isAlert := loaded.(v1.AlertingRule); isAlert {
+				all = append(all, rule{AlertingRule: alert})
+			}
+		}
+	}
+
+	return all, err
+}
+
+// frozenClocks returns a query for the Go replicas whose clock has shown one time for a whole window of the rules.
+func (f *facts) frozenClocks() string {
+	var window time.Duration
+	for _, r := range f.rules {
+		if r.Name == multiple {
+			window = max(window, r.window)
+		}
+	}
+
+	return fmt.Sprintf("%[1]s == %[1]s offset %[2]s and count_over_time(%[1]s[%[2]s]) > 1",
+		gauge+"_clock_timestamp_seconds", model.Duration(cmp.Or(window, shippedWindow)))
+}

@@ -1,0 +1,67 @@
+package doctor
+
+import "math"
+
+// checkInstances looks for processes that the rules count as one.
+func checkInstances(f *facts, e *election) (findings []finding) {
+	for _, instance := range valuesOf(e.gauges, "instance") {
+		same := filter(e.gauges, func(s series) bool { return s.label("instance") == instance })
+
+		var fix string
+		switch addresses := f.addressesOf(same); {
+		case len(addresses) > 1:
+			fix = "Give each of " + list(addresses) + " its own."
+		case len(valuesOf(same, "exported_instance")) > 1:
+			fix = "Set honor_labels: true in the job " + same[0].label("job") + "."
+		case len(valuesOf(same, "pid")) > 1:
+			fix = `Serve the sum of the workers, as with multiprocess_mode="livesum".`
+		default:
+			continue
+		}
+
+		findings = append(findings, found(fail, twoLeaders,
+			"Several processes share the label instance=%q, so they count as one. %s", instance, fix)...)
+	}
+
+	return findings
+}
+
+// checkValues looks for gauges that do not show the state of one live process.
+func checkValues(f *facts, e *election) (findings []finding) {
+	counted := f.leaderLocks(e.own(f.newTerms))
+
+	var terms float64
+	for _, s := range counted {
+		terms = max(terms, s.value())
+	}
+	if len(counted) == 0 {
+		terms = 3 // allows for a rollout
+	}
+
+	for _, s := range e.gauges {
+		switch instance := s.label("instance"); {
+		case float64(s.flips()) > 2*(terms+1): // each term explains two flips
+			findings = append(findings, found(fail, twoLeaders, "The gauge of %s has changed %d times in 10 minutes, "+
+				"more often than the leader. Scrape each process at its own address, not through a load balancer.",
+				instance, s.flips())...)
+		case s.value() != math.Trunc(s.value()): // also NaN
+			findings = append(findings, found(fail, twoLeaders, "The gauge of %s is %v. Publish only 1 and 0.",
+				instance, s.value())...)
+		case anyShares(f.pushed, s.labels, "job", "instance"):
+			findings = append(findings, found(fail, noLeader, "The job %s comes from a Pushgateway, which repeats a dead "+
+				"leader's gauge. Scrape the replicas themselves.", s.label("job"))...)
+		case s.label("__type__") != "":
+			findings = append(findings, found(fail, both, "The feature type-and-unit-labels breaks the rules. Add "+
+				`{action: labeldrop, regex: "__(type|unit)__"} to the metric_relabel_configs of replicas and exporter.`)...)
+		case anyShares(e.own(f.frozen), s.labels, "job", "instance"):
+			const text = "A cache or relay repeats old metrics of %s. Scrape the replica itself."
+			if s.value() >= 1 {
+				findings = append(findings, found(fail, noLeader, text, instance)...)
+			} else { // a standby that has ended hides nothing
+				findings = append(findings, found(note, neither, text, instance)...)
+			}
+		}
+	}
+
+	return findings
+}

@@ -1,0 +1,33 @@
+package doctor
+
+import (
+	"math"
+	"slices"
+
+	"github.com/prometheus/common/model"
+)
+
+func gaugeRows() []row {
+	return slices.Concat([]row{
+		{"two pods as one", "yes no 1", `instance="api-2".*b.api-2`, func(s *setup) { s.replica(api2+`pod="b."`, 0, 0) }},
+		{"relay", "yes no 1", "honor_labels", func(s *setup) { s.replica(api2+`exported_instance="b"`, 0, 0) }},
+		{"workers", "yes no 1", "livesum", func(s *setup) { s.replica(api2+`pid="7"`, 0, 0) }},
+		{"load balancer", "yes no 1", "api-3 has changed 3 times", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
+		{"short term", "yes yes 0", "", func(s *setup) { s.replica(api3, 0, 1, 0) }},
+		{"changes with the leader", "yes yes 0", "", func(s *setup) {
+			s.newTerms = s.series(appLock, 1)
+			s.replica(api3, 1, 0, 1, 0)
+		}},
+		{"NaN", "yes no 1", "api-3 is NaN", func(s *setup) { s.replica(api3, 0, model.SampleValue(math.NaN())) }},
+		{"Pushgateway", "no yes 1", "Pushgateway", func(s *setup) { s.pushed = s.series(api1, 1) }},
+		{"type labels", "no no 1", "type-and-unit-labels", func(s *setup) { s.replica(api3+`__type__="gauge"`, 0, 0) }},
+		{"cached leader", "no yes 1", "cache.*api-1", func(s *setup) { s.frozen = s.series(api1, 1) }},
+		{"cached standby", "yes yes 0", "note replicas A cache", func(s *setup) { s.frozen = s.series(api2, 1) }},
+		{"shared job with an exporter", "yes yes 0", "", func(s *setup) { s.replica(api3+`election="mail"`, 1, 1) }},
+	}, from(onlyReplicas, []row{
+		{"shared job", "no yes 0", "shares the scrape job api", func(s *setup) { s.replica(api3+`election="mail"`, 1, 1) }},
+		{"job for each service", "yes yes 0", "ok", func(s *setup) { s.replica(api3+`election="mail" job="mail"`, 1, 1) }},
+		{"two elections in a service", "yes yes 0", "ok", func(s *setup) { s.replica(api2+`election="mail"`, 1, 1) }},
+		{"rollout", "yes yes 0", "ok replicas 3", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
+	}))
+}
