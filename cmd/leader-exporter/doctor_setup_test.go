@@ -28,7 +28,7 @@ import (
 type monitoring map[string]string
 
 // startMonitoring runs the files in testdata/doctor, and returns what their pager gets. While isCut is true, the
-// exporter, GATED_STANDBY and Alertmanager refuse to be read.
+// exporter and Alertmanager refuse to be read.
 func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buffer) {
 	t.Helper()
 	held := pgtest.Database(t)
@@ -40,9 +40,9 @@ func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buf
 	pages := new(syncbuf.Buffer)
 	m := monitoring{
 		"LEADER": serveGauge(t, "GAUGE 1"), "SECOND": serveGauge(t, "GAUGE 1"), "STANDBY": serveGauge(t, "GAUGE 0"),
-		"DROPPED": serveGauge(t, "GAUGE 1"), "NAN": serveGauge(t, "GAUGE NaN"), "DOWN": freeAddress(t),
+		"DROPPED": serveGauge(t, "GAUGE 1"), "DOWN": freeAddress(t),
 		"BALANCER": serveGauge(t, "GAUGE 1", "GAUGE 0"),
-		"WORKERS":  serveGauge(t, "GAUGE{pid=\"1\"} 1\nGAUGE{pid=\"2\"} 0"),
+		"CACHE":    serveGauge(t, "GAUGE 1\nGAUGE_clock_timestamp_seconds 1e9"),
 		"RELAY":    serveGauge(t, "GAUGE{instance=\"a\"} 1\nGAUGE{instance=\"b\"} 0\npush_time_seconds 1"),
 		"PAGER":    serveHandler(t, func(_ http.ResponseWriter, r *http.Request) { io.Copy(pages, r.Body) }),
 		"HELD":     held.DSN, "FREE": pgtest.Database(t).DSN, "RULES": quickPages(t),
@@ -64,7 +64,6 @@ func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buf
 
 	exporter := startExporter(t, "--config.file="+saveYAML(t, m.read(t, "exporter.yml")))
 	m["EXPORTER"] = gate(strings.TrimPrefix(exporter.url, "http://"))
-	m["GATED_STANDBY"] = gate(m["STANDBY"])
 	m["OWN_RULES"] = saveYAML(t, m.read(t, "rules.yml"))
 	m["MANAGER"] = rig.Alertmanager(t, m.read(t, "alertmanager.yml")).Address
 	m["GATE"] = gate(m["MANAGER"])

@@ -32,6 +32,7 @@ func TestOnAPIServer(t *testing.T) {
 		"root is refused":    c.testRoot,
 		"several namespaces": c.testNamespaces,
 		"unknown fields":     c.testUnknownFields,
+		"test alert":         c.testTestAlert,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -42,7 +42,11 @@ func healthy(t *testing.T, rules []rule) *setup {
 	s.Prometheus.Address = &url.URL{Scheme: "http", Host: "prometheus:9090"}
 	s.rules = slices.Clone(rules)
 	s.sendsTo = []v1.AlertManager{{URL: manager1}}
-	s.routing.address = "http://manager-1:9093"
+	s.runtime = v1.RuntimeinfoResult{LastConfigTime: s.now.Add(-time.Hour), ReloadConfigSuccess: true}
+	s.link.resendDelay = time.Minute
+	s.routing.server.Address = &url.URL{Scheme: "http", Host: "manager-1:9093"}
+	s.routing.uptime = time.Hour
+	s.routing.metrics = metrics{sample(reloaded, "", 1)}
 	s.alertmanager(alerts.AlertmanagerExample())
 
 	s.replica(api1, 1, 1)
@@ -157,6 +161,20 @@ func (s *setup) fire(name, labels string) *v1.Alert {
 	r.Alerts = append(r.Alerts, alert)
 
 	return alert
+}
+
+// hold gives Alertmanager a critical alert that began an hour ago. Set the routes first.
+func (s *setup) hold(labels string) *heldAlert {
+	a := heldAlert{Labels: labelsOf(`alertname="DiskFull" severity="critical" ` + labels), StartsAt: s.now.Add(-time.Hour)}
+	a.Status.State = "active"
+	a.ends = s.routing.Route.follow(a.Labels)
+	s.routing.alerts = append(s.routing.alerts, a)
+
+	return &s.routing.alerts[len(s.routing.alerts)-1]
+}
+
+func sample(name, labels string, value model.SampleValue) *model.Sample {
+	return &model.Sample{Metric: model.Metric(labelsOf(labels + `__name__="` + name + `"`)), Value: value}
 }
 
 func (s *setup) silence(state, matchers string) {

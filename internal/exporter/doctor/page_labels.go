@@ -15,6 +15,32 @@ import (
 
 var errDropped = errors.New("the alert is dropped")
 
+// outgoingPage is a page as Prometheus would send it.
+type outgoingPage struct {
+	name   string // of its rule
+	labels model.LabelSet
+	err    error // why it has no labels
+}
+
+// pagesOf returns the pages that the election can have.
+func pagesOf(f *facts, e *election) (all []outgoingPage) {
+	// A database without a leader may be retired, and its page silenced on purpose.
+	databases, _ := e.databasesWithPages()
+
+	for _, r := range e.rules {
+		if r.Name == multiple && len(e.gauges) == 0 {
+			continue
+		}
+
+		for _, datname := range append([]string{""}, databases...) {
+			labels, err := pageLabels(f, e, r, datname)
+			all = append(all, outgoingPage{r.Name, labels, err})
+		}
+	}
+
+	return all
+}
+
 // pageLabels returns the labels with which Alertmanager would get the rule's page. datname is empty unless the page
 // is about one database.
 func pageLabels(f *facts, e *election, r rule, datname string) (model.LabelSet, error) {

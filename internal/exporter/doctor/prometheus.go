@@ -23,7 +23,8 @@ func (f *facts) readPrometheus(ctx context.Context) error {
 	f.rulesErr = f.readRules(ctx)
 	f.otherAlertsErr = f.readOtherRules(ctx)
 
-	f.unsent, _ = f.query(ctx, "increase(prometheus_notifications_errors_total[3m]) > 0")
+	f.unsent, _ = f.query(ctx, "increase("+sendErrors+"[3m]) > 0")
+	f.undelivered, _ = f.query(ctx, failedLast)
 	f.frozen, _ = f.query(ctx, f.frozenClocks())
 
 	return nil
@@ -91,14 +92,18 @@ func (f *facts) readTargets(ctx context.Context) {
 
 func (f *facts) readRules(ctx context.Context) error {
 	ours := []string{missing, multiple, phantom}
+	rare, _ := f.query(ctx, rareAlerts)
+	wanted := slices.Concat(ours, []string{testAlert}, valuesOf(rare, model.AlertNameLabel))
 
-	all, err := f.Prometheus.rules(ctx, url.Values{"rule_name[]": ours})
+	all, err := f.Prometheus.rules(ctx, url.Values{"rule_name[]": wanted})
 	if err != nil {
 		return err
 	}
 
+	// Prometheus filters by name only since 2.44.
+	f.link.rules = filter(all, func(r rule) bool { return slices.Contains(wanted, r.Name) })
 	for _, r := range all {
-		if slices.Contains(ours, r.Name) { // Prometheus filters by name only since 2.44
+		if slices.Contains(ours, r.Name) {
 			f.rules = append(f.rules, readRule(r.AlertingRule))
 		}
 	}
@@ -130,7 +135,7 @@ func (s Server) rules(ctx context.Context, selection url.Values) (all []rule, er
 	for _, group := range result.Groups {
 		for _, loaded := range group.Rules {
 			if alert, isAlert := loaded.(v1.AlertingRule); isAlert {
-				all = append(all, rule{AlertingRule: alert})
+				all = append(all, rule{AlertingRule: alert, interval: seconds(group.Interval)})
 			}
 		}
 	}

@@ -16,6 +16,9 @@ const (
 	phantom  = "BackgroundLeaderPhantom"
 )
 
+// testAlert is the rule that the manual tells users to load for a few minutes.
+const testAlert = "BackgroundLeaderTest"
+
 // These patterns find the parameters of package alerts in an expression, as Prometheus prints it. The first match
 // counts.
 const braces = `\{(?:[^"}]|` + quoted + `)*\}`
@@ -27,12 +30,13 @@ var (
 	lockSelector  = regexp.MustCompile(`\bleader_lock_\w+(` + braces + `)`)
 )
 
-// rule is a loaded alert that pages.
+// rule is a loaded alerting rule.
 type rule struct {
 	v1.AlertingRule
 	by            []model.LabelName // the labels that identify an election
 	gauges, locks []matcher
 	window        time.Duration // that of multiple must contain two scrapes
+	interval      time.Duration // of its group; only the rules of a link have it
 }
 
 func readRule(loaded v1.AlertingRule) rule {
@@ -79,3 +83,5 @@ func (r rule) firing() []*v1.Alert {
 func pageOf(alert string) pages {
 	return map[string]pages{missing: noLeader, multiple: twoLeaders}[alert]
 }
+
+func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }

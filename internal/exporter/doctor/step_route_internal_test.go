@@ -2,7 +2,10 @@ package doctor
 
 import "slices"
 
-func routeRows() []row { return slices.Concat(linkRows(), labelRows(), receiverRows(), mutingRows()) }
+func routeRows() []row {
+	return slices.Concat(linkRows(), labelRows(), receiverRows(), mutingRows(), inhibitionRows(),
+		lossRows(), refusalRows(), groupRows(), failureRows())
+}
 
 func labelRows() []row {
 	needsLabel := func(s *setup) {
@@ -17,6 +20,8 @@ func labelRows() []row {
 			s.sendsToErr = errRefused
 		}},
 		{"unknown routes", "? ? 0", "path_prefix.*--alertmanager.url", func(s *setup) { s.routingErr = errTimeout }},
+		{"old routes", "yes yes 0", "reload of Alertmanager", func(s *setup) { s.routing.metrics[0].Value = 0 }},
+		{"unknown metrics", "yes yes 0", "", func(s *setup) { s.routing.metrics = nil }},
 		{"dropped alert", "yes no 1", "drops .*Multiple", func(s *setup) {
 			s.relabel("action: drop, source_labels: [alertname], regex: .*Multiple")
 		}},
@@ -55,17 +60,27 @@ func mutingRows() []row {
 		{"expired silence", "yes yes 0", "", func(s *setup) { s.silence("expired", prod) }},
 		{"future silence", "yes yes 0", "", func(s *setup) { s.silence("pending", prod) }},
 		{"other silence", "yes yes 0", "", func(s *setup) { s.silence("active", `deployment=~"pro|test"`) }},
-		{"possible inhibition", "? ? 0", "Entry 1 of inhibit_rules", func(s *setup) {
-			s.inhibit(`source_match: {alertname: DiskFull}`)
-		}},
-		{"inhibited warnings", "yes yes 0", "", func(s *setup) { s.inhibit(`target_match: {severity: warning}`) }},
-		{"excluded from inhibition", "yes yes 0", "", func(s *setup) {
-			s.inhibit(`target_matchers: ['alertname!~"Background.*"']`)
-		}},
 	}, from(onlyExporter, []row{
 		{"silenced database", "no no 1", "silence", func(s *setup) {
 			s.lock(appLock+`datname="mail"`, 1)
 			s.silence("active", `datname="mail"`)
 		}},
 	}))
+}
+
+func inhibitionRows() []row {
+	inhibit := func(rule string) func(*setup) { return func(s *setup) { s.inhibit(rule) } }
+
+	return from(func(s *setup) { s.hold(`deployment="test"`) }, []row{
+		{"inhibition", "no no 1", "DiskFull fires, so entry 1", inhibit("source_match: {alertname: DiskFull}")},
+		{"label that both lack", "no no 1", "DiskFull", inhibit("source_match_re: {alertname: Disk.*}, equal: [node]")},
+		{"label that differs", "? ? 0", "Entry 1", inhibit("source_match: {alertname: DiskFull}, equal: [deployment]")},
+		{"source does not fire", "? ? 0", "Entry 1", inhibit("source_match: {alertname: TargetDown}")},
+		{"both match both sides", "? ? 0", "Entry 1", inhibit("source_match: {severity: critical}")},
+		{"only the page matches both sides", "no no 1", "DiskFull", inhibit("target_match: {deployment: prod}")},
+		{"source needs a node", "yes yes 0", "", inhibit(`source_matchers: ['node=~".+"'], equal: [node]`)},
+		{"source needs our name", "yes yes 0", "", inhibit("source_match: {severity: fatal}, equal: [alertname]")},
+		{"inhibited warnings", "yes yes 0", "", inhibit("target_match_re: {severity: warning|info}")},
+		{"excluded from inhibition", "yes yes 0", "", inhibit(`target_matchers: ['alertname!~"Background.*"']`)},
+	})
 }

@@ -21,6 +21,8 @@ func ruleRows() []row {
 		{"rules elsewhere", "? ? 0", "not checked rules .*elsewhere", func(s *setup) { s.RulesElsewhere = true }},
 		{"unknown rules", "? ? 0", "not checked rules .*refused", func(s *setup) { s.rulesErr = errRefused }},
 		{"unknown other rules", "yes yes 0", "", func(s *setup) { s.otherAlertsErr = errRefused }},
+		{"failed reload", "yes yes 0", "reload of Prometheus", func(s *setup) { s.runtime.ReloadConfigSuccess = false }},
+		{"unknown reload", "yes yes 0", "", func(s *setup) { s.runtime = v1.RuntimeinfoResult{} }},
 		{"no rules", "no no 1", "no rule .*Missing or", func(s *setup) { s.rules = nil }},
 		{"one rule", "yes no 1", "no rule .*Multiple", func(s *setup) { s.rules = s.rules[:1] }},
 		{"rule misses a replica", "yes no 1", "No rule selects all", func(s *setup) {

@@ -41,13 +41,14 @@ func (r row) run(t *testing.T, rules []rule) (result, lines string) {
 	s := healthy(t, rules)
 	r.change(s)
 
-	all := findElections(&s.facts)
-	i := slices.IndexFunc(all, func(e *election) bool { return e.owns(labelsOf(prod)) })
-	report := judge(&s.facts, all[max(i, 0)])
+	all := judgeAll(&s.facts, findElections(&s.facts))
+	i := slices.IndexFunc(all.Elections, func(r Report) bool { return r.Labels.Equal(labelsOf(prod)) })
+	report := all.Elections[max(i, 0)]
 
 	for _, f := range report.Findings {
 		lines += fmt.Sprintln(f.State, f.Step, f.Text)
 	}
+	lines += fmt.Sprintln("link", all.Link.State, all.Link.Text)
 
 	code := map[bool]int{true: 1}[report.Failed()]
 	result = fmt.Sprintf("%s %s %d", report.NoLeader, report.TwoLeaders, code)
@@ -62,7 +63,7 @@ func TestEachFactGivesItsFinding(t *testing.T) {
 	for _, r := range allRows() {
 		t.Run(r.name, func(t *testing.T) {
 			if r.says == "" {
-				r.says = `^(ok .*\n)+$`
+				r.says = `^(ok .*\n)+link`
 			}
 
 			got, lines := r.run(t, rules)

@@ -84,8 +84,8 @@ func Prometheus(tb testing.TB, config, data string) *Process {
 	return ServeReady(tb, exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data))
 }
 
-// Alertmanager starts Alertmanager with the content of a configuration file.
-func Alertmanager(tb testing.TB, config string) *Process {
+// Alertmanager starts Alertmanager with the content of a configuration file. Without flags, it joins no cluster.
+func Alertmanager(tb testing.TB, config string, flags ...string) *Process {
 	tb.Helper()
 	program, folder := "alertmanager", tb.TempDir()
 	if _, err := exec.LookPath(program); err != nil {
@@ -95,8 +95,11 @@ func Alertmanager(tb testing.TB, config string) *Process {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		tb.Fatal(err)
 	}
+	if len(flags) == 0 {
+		flags = []string{"--cluster.listen-address="}
+	}
 	return ServeReady(tb,
-		exec.Command(program, "--config.file="+file, "--storage.path="+folder, "--cluster.listen-address="))
+		exec.Command(program, append([]string{"--config.file=" + file, "--storage.path=" + folder}, flags...)...))
 }
 
 // ServeReady starts Prometheus or Alertmanager on a free port, and waits until its readiness endpoint succeeds.

@@ -3,11 +3,9 @@ targets:
   - {name: b, dsn: "$HELD", labels: {deployment: exporter-only}, locks: [{key: "42", check_interval: none}]}
   - {name: c, dsn: "$HELD", labels: {deployment: balanced}, locks: [{key: "42", check_interval: none}]}
   - {name: d, dsn: "$HELD", labels: {deployment: own-rule}, locks: [{name: import, key: "43"}]}
-  - {name: e, dsn: "$HELD", labels: {deployment: no-rule}, locks: [{name: forgotten, key: "44"}]}
   - {name: f, dsn: "$FREE", labels: {deployment: wrong-database}}
   - {name: g, dsn: "postgres://nobody@$DOWN/none", labels: {deployment: no-database}}
   - {name: h, dsn: "$HOT_STANDBY", labels: {deployment: on-standby}}
   - {name: i, dsn: "$HOT_STANDBY", labels: {deployment: good}}
-  - {name: j, dsn: "$HELD", labels: {deployment: databases}, locks: [{key: "42", check_interval: none}]}
-  - {name: k, dsn: "$FREE", labels: {deployment: databases}, locks: [{key: "42", check_interval: none}]}
   - {name: l, dsn: "$HELD", labels: {deployment: shared}, locks: [{key: "45"}]}
+  - {name: m, dsn: "$HELD", labels: {deployment: hung}, locks: [{key: "42", check_interval: 1s}]}

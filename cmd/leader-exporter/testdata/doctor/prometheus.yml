@@ -28,19 +28,16 @@ scrape_configs:
       - {targets: *healthy, labels: {deployment: silenced}}
       - {targets: *healthy, labels: {deployment: timed}}
       - {targets: *healthy, labels: {deployment: delayed}}
-      - {targets: [$GATED_STANDBY], labels: {deployment: silenced-and-gone}}
-      - {targets: [$GATED_STANDBY], labels: {deployment: gone}}
+      - {targets: *healthy, labels: {deployment: grouped}}
+      - {targets: [$CACHE, $STANDBY], labels: {deployment: cached}}
       - {targets: *healthy, labels: {deployment: sql}}
       - {targets: *healthy, labels: {deployment: inhibited}}
       - {targets: *healthy, labels: {deployment: wrong-database}}
       - {targets: *healthy, labels: {deployment: no-database}}
       - {targets: *healthy, labels: {deployment: on-standby}}
-      - {targets: *healthy, labels: {deployment: slow, __scrape_interval__: 3s}}
       - {targets: [$LEADER], labels: {deployment: merged, instance: one, pod: a}}
       - {targets: [$STANDBY], labels: {deployment: merged, instance: one, pod: b}}
-      - {targets: [$LEADER], labels: {deployment: lonely}}
       - {targets: [$STANDBY], labels: {deployment: sum-zero}}
-      - {targets: [$STANDBY], labels: {deployment: retired}}
       - {targets: [$LEADER, $SECOND], labels: {deployment: sum-two}}
       - {targets: [$LEADER, $DOWN], labels: {deployment: wrong-port}}
       - {targets: [$LEADER, $STANDBY, $DOWN]}
@@ -48,9 +45,7 @@ scrape_configs:
       - {targets: [$DOWN], labels: {deployment: planned}}
       - {targets: [$DROPPED], labels: {deployment: dropped}}
       - {targets: [$BALANCER], labels: {deployment: balanced}}
-      - {targets: [$WORKERS], labels: {deployment: workers}}
       - {targets: [$RELAY], labels: {deployment: relayed}}
-      - {targets: [$LEADER, $NAN], labels: {deployment: nan}}
   - job_name: again
     static_configs: [{targets: *healthy, labels: {deployment: good}}]
   - job_name: exporter
@@ -63,4 +58,3 @@ scrape_configs:
       - {source_labels: [__name__, target], regex: "leader_lock_(up|held|holder_info);a", action: keep}
     static_configs:
       - {targets: [$EXPORTER], labels: {deployment: sql}}
-      - {targets: [$EXPORTER], labels: {deployment: sql-only}}

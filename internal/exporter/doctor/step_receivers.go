@@ -1,0 +1,113 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+)
+
+// checkReceivers requires one receiver that notifies somebody soon, and at all times. It reports the best ones.
+func checkReceivers(f *facts, alert model.LabelSet, page pages) []finding {
+	byState := map[state][]finding{}
+	for _, end := range f.routing.Route.follow(alert) {
+		for _, one := range append(checkEnd(f, end, alert, page), checkRisks(f, end)...) {
+			byState[one.State] = append(byState[one.State], one)
+		}
+	}
+
+	switch {
+	case len(byState[ok]) > 0:
+		return slices.Concat(byState[ok], byState[note])
+	case len(byState[notChecked]) > 0:
+		return byState[notChecked]
+	default:
+		return byState[fail]
+	}
+}
+
+// checkEnd judges one of the routes at which a page ends.
+func checkEnd(f *facts, end route, alert model.LabelSet, page pages) []finding {
+	kinds := f.routing.integrations(end.Receiver)
+	receiver := fmt.Sprintf("%s (%s)", end.Receiver, list(kinds))
+	ahead := f.routing.alertNames(func(other heldAlert) bool { return isLong(end.Interval) && end.groups(alert, other) })
+
+	switch name := nameOf(alert); {
+	case len(kinds) == 0:
+		return found(fail, page, "%s goes to the receiver %q, which notifies nobody. Give it an integration, or put a "+
+			"route to your pager first.", alert, end.Receiver)
+	case isLong(end.Wait):
+		return found(fail, page, "The route holds %s back with a group_wait of %v. Set it to 30s.", name, end.Wait)
+	case len(ahead) > 0:
+		return found(fail, page, "%s would join the group of %s, and wait for a group_interval of %v. Set it to 5m.",
+			name, list(ahead), end.Interval)
+	case f.failsNow(end.Receiver):
+		return found(notChecked, page, "Notifications to the receiver %s are failing. Read the cause in Alertmanager's "+
+			"log, and correct the receiver's address, key or template.", receiver)
+	case len(end.timeIntervals()) > 0:
+		return found(notChecked, page, "The time interval %s can mute the route to %s. Check its times, or add a route "+
+			"without one.", list(end.timeIntervals()), receiver)
+	default:
+		return found(ok, neither, "%s goes to %s.", name, receiver)
+	}
+}
+
+// checkRisks names what could keep a page from a receiver, although nothing shows that it does.
+func checkRisks(f *facts, end route) (findings []finding) {
+	if isLong(end.Interval) {
+		findings = found(note, neither, "An alert for %s can wait for a group_interval of %v if another alert of its "+
+			"group came first.", end.Receiver, end.Interval)
+	}
+
+	for _, kind := range f.routing.integrations(end.Receiver) {
+		if all, failed := f.routing.metrics.notifications(kind); failed > 0 {
+			findings = append(findings, found(note, neither, "%d of %d %s notifications have failed since Alertmanager "+
+				"started. Its log says when, and for which receiver.", failed, all, kind)...)
+		}
+	}
+
+	return findings
+}
+
+func isLong(delay *model.Duration) bool {
+	return delay != nil && time.Duration(*delay) > 15*time.Minute
+}
+
+// failsNow reports whether an alert waits for the receiver, and none of its integrations delivers. Alertmanager counts
+// failures only by kind. They are this receiver's if no other has that kind, or if not even the test alert got out.
+func (f *facts) failsNow(receiver string) bool {
+	waiting := f.routing.alertNames(func(a heldAlert) bool { return f.isDue(a, receiver) })
+
+	return len(waiting) > 0 && every(f.routing.integrations(receiver), func(kind string) bool {
+		return f.routing.count(kind) == 1 && f.failedLately(kind) ||
+			slices.Contains(waiting, testAlert) && f.neverWorked(kind)
+	})
+}
+
+// isDue reports whether Alertmanager must have tried to send the alert to the receiver.
+func (f *facts) isDue(a heldAlert, receiver string) bool {
+	const slack = 5 * time.Second
+	defaultWait := model.Duration(30 * time.Second)
+
+	return a.Status.State == "active" && slices.ContainsFunc(a.ends, func(end route) bool {
+		wait := time.Duration(*cmp.Or(end.Wait, &defaultWait))
+
+		return end.Receiver == receiver && len(end.timeIntervals()) == 0 && f.now.Sub(a.StartsAt) > wait+slack
+	})
+}
+
+// failedLately reports whether the last notification of a kind has failed. It also requires a failure in the server's
+// own counter, because Prometheus may scrape only another Alertmanager.
+func (f *facts) failedLately(kind string) bool {
+	_, failed := f.routing.metrics.notifications(kind)
+
+	return f.neverWorked(kind) || failed > 0 && slices.Contains(valuesOf(f.undelivered, "integration"), kind)
+}
+
+func (f *facts) neverWorked(kind string) bool {
+	all, failed := f.routing.metrics.notifications(kind)
+
+	return failed > 0 && failed >= all && f.routing.unreadPeers == 0
+}
