@@ -12,6 +12,7 @@
 #   psql, prometheus, promtool, amtool, chromium, curl, git
 #   mkdocs      MkDocs with the theme Material, for the website
 #   prometheus-sql-exporter, prometheus-postgres-exporter  for the benchmarks and the tests of deploy/exporters
+#   victoria-metrics  with vmalert, to test the alerts there
 #   npm         for the plugin, and for the test with a service in JavaScript
 #   psycopg, prometheus_client, gunicorn, flake8, mypy  modules of Python, to test examples/python and docs/gauge.md
 #   micromamba  for dev/tools/postgres.sh and dev/tools/kubernetes.sh
@@ -197,7 +198,7 @@ find_missing() {
 		cc | postgresql | psql | alertmanager | mkdocs) "has_$need" && continue ;;
 		pgbouncer | haproxy) has_server "$need" && continue ;;
 		prometheus | promtool | amtool | chromium | curl | git | npm | patroni | etcd) has "$need" && continue ;;
-		prometheus-sql-exporter | prometheus-postgres-exporter) has "$need" && continue ;;
+		prometheus-sql-exporter | prometheus-postgres-exporter | victoria-metrics) has "$need" && continue ;;
 		lintian | rpm | mmdebstrap | systemd-nspawn) has "$need" && continue ;;
 		psycopg | prometheus_client | gunicorn | flake8 | mypy) has_module "$need" && continue ;;
 		*) fail "unknown program \"$need\"; see the list in dev/tools/setup.sh" ;;
