@@ -10,7 +10,7 @@ func checkInstances(f *facts, e *election) (findings []finding) {
 		var fix string
 		switch addresses := f.addressesOf(same); {
 		case len(addresses) > 1:
-			fix = "Give each of " + list(addresses) + " its own."
+			fix = "Give each of " + list(addresses) + " its own instance label."
 		case len(valuesOf(same, "exported_instance")) > 1:
 			fix = "Set honor_labels: true in the job " + same[0].label("job") + "."
 		case len(valuesOf(same, "pid")) > 1:
