@@ -3,7 +3,9 @@ package plugin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -32,7 +34,7 @@ func (id lockID) String() string { return id.target + " / " + id.datname + " / "
 // lockTimeline is the timeline of one lock.
 type lockTimeline struct {
 	id         lockID
-	terms      []exporter.Term // oldest first; the first can end before the range
+	terms      []exporter.Term // oldest first; the first can lie outside the range
 	lock       *exporter.Lock  // nil if the lock is no longer watched, or its target is down
 	target     *exporter.Target
 	isElection bool
@@ -77,7 +79,12 @@ func (d *Datasource) timeline(ctx context.Context, q query) (data.Frames, error)
 // lockTimelines requests what the exporter knows about each lock in the range.
 func (d *Datasource) lockTimelines(ctx context.Context, q query) ([]*lockTimeline, []data.Notice, error) {
 	from, to := q.TimeRange.From, q.TimeRange.To
-	terms, cut, err := d.exporter.Terms(ctx, q.Filter, from, to, q.limit(defaultSegments))
+	terms, cut, err := d.exporter.TermsAndGaps(ctx, q.Filter, from, to, q.limit(defaultSegments))
+	status, isRefused := errors.AsType[*exporter.StatusError](err)
+	isOldExporter := isRefused && status.Code == http.StatusBadRequest
+	if isOldExporter {
+		terms, cut, err = d.exporter.Terms(ctx, q.Filter, from, to, q.limit(defaultSegments))
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -86,11 +93,14 @@ func (d *Datasource) lockTimelines(ctx context.Context, q query) ([]*lockTimelin
 		return nil, nil, err
 	}
 	lines := timelines(terms, answer, from, earlier(to, time.Now()))
+	notices := targetNotices(answer.Targets)
 	if cut {
-		return lines, []data.Notice{truncatedNotice(len(terms))}, nil
+		return lines, append(notices, truncatedNotice(len(terms))), nil
 	}
-	d.findBefore(ctx, lines)
-	return lines, nil, nil
+	if isOldExporter {
+		d.findBefore(ctx, lines)
+	}
+	return lines, notices, nil
 }
 
 // timelines groups the terms and the current state by lock.
