@@ -174,3 +174,21 @@ func TestTitleCountsUnverifiedHoldersApart(t *testing.T) {
 		t.Errorf("another title:\n%.400s", page)
 	}
 }
+
+func TestTitleCountsLeadersByTheirVerdict(t *testing.T) {
+	for verdict, want := range map[lockwatch.Verdict]string{
+		lockwatch.VerdictLeads:      "2 of 2",
+		lockwatch.VerdictUnexpected: "2 of 2",
+		lockwatch.VerdictNoReplica:  "1 of 2",
+	} {
+		r := newRig(t, "a", "b")
+		r.poll(t, "a", heldBy(7, "one", time.Now(), true))
+		s := heldBy(8, "two", time.Now(), true)
+		s.Locks[0].Verdict = verdict
+		r.poll(t, "b", s)
+
+		if page := pageText(r.get("/")); !strings.Contains(page, want+" locks have a leader") {
+			t.Errorf("%s: the page begins with %.30q, want %s", verdict, page, want)
+		}
+	}
+}
