@@ -55,10 +55,7 @@ func TestStatusPageInABrowser(t *testing.T) {
 	}
 	b.allowScripts(t, true)
 	b.open(t, e.url+"/")
-	eval[bool](t, b, `document.querySelector("#live").first = true`)
-	pgtest.Eventually(t, patience, "the page refreshes itself", func() (bool, string) {
-		return !eval[bool](t, b, `document.querySelector("#live").first === true`), ""
-	})
+	b.awaitRefresh(t)
 	b.mu.Lock()
 	if len(b.console) != 0 {
 		t.Errorf("the browser complains: %q", b.console)
