@@ -433,7 +433,7 @@ func TestStatusPageNamesLocksUntilTheKeyHasBeenHeld(t *testing.T) {
 	if err := holder.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	e.awaitBody(t, "/", "Nobody leads")
+	e.awaitBody(t, "/", "No leader")
 	e.requirePageWithout(t, hint)
 	file.write(t, fmt.Sprintf(config, 43))
 	e.reload(t)

@@ -27,7 +27,7 @@ func TestStatusPageRecoversFromFaults(t *testing.T) {
 	t.Cleanup(server.Close)
 	b := startBrowser(t)
 	b.open(t, server.URL+"/")
-	b.awaitText(t, "#live", "Nobody leads")
+	b.awaitText(t, "#live", "No leader")
 	// To save time, the page waits half a second for a response, not five.
 	eval[bool](t, b, `(() => {
 		const real = AbortSignal.timeout;

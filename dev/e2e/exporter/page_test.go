@@ -18,7 +18,7 @@ func TestStatusPageInABrowser(t *testing.T) {
 	b := startBrowser(t)
 
 	b.open(t, e.url+"/")
-	b.awaitText(t, "#live", "Nobody leads")
+	b.awaitText(t, "#live", "No leader")
 	eval[bool](t, b, `window.notLoadedAgain = true`)
 	holder := db.Connect(t)
 	takeLock := func(name string) {
@@ -34,7 +34,7 @@ func TestStatusPageInABrowser(t *testing.T) {
 	if _, err := holder.Exec(t.Context(), "SELECT pg_advisory_unlock(1886156915, 1)"); err != nil {
 		t.Fatal(err)
 	}
-	b.awaitText(t, ".answer", "last: api-1")
+	b.awaitText(t, ".last", "Last leader: api-1")
 	takeLock("api-2")
 	b.awaitText(t, ".answer", "api-2 leads")
 

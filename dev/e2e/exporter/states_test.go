@@ -29,9 +29,9 @@ const largestText = `(() => {
 	let largest = 0, texts = [];
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 	while (walker.nextNode()) {
-		const text = walker.currentNode.textContent.trim(), parent = walker.currentNode.parentElement;
+		const text = walker.currentNode.textContent, parent = walker.currentNode.parentElement;
 		const size = parseFloat(getComputedStyle(parent).fontSize);
-		if (text === "" || !parent.checkVisibility() || size < largest) continue;
+		if (text.trim() === "" || !parent.checkVisibility() || size < largest) continue;
 		if (size > largest) texts = [];
 		largest = size;
 		texts.push(text);
@@ -114,15 +114,17 @@ func TestStatusPageInEachState(t *testing.T) {
 			{name: background-leader, key: plxs/1, expected_application_names: [shop-api]}]}]`, dsn)))
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
-	const nobody = `^Nobody leads, for ([2-9]|\d\d|1 minute).*; last: api-7d9f-x2x$`
+	const nobody = `^No leader for ([2-9]|\d\d|1 minute)`
 	b.requireState(t, "healthy", "^api-7d9f-x2x leads, for 3 days$", green, lightGreen)
 
 	stopReplica()
 	b.requireState(t, "nobody-leads", nobody, red, lightRed)
+	b.awaitText(t, ".last", "Last leader: api-7d9f-x2x")
 
 	psql := hold(t, db.DSN+"&application_name=psql")
 	b.awaitText(t, ".why", "psql holds the lock, but is not a replica")
 	b.requireState(t, "unexpected-holder", nobody, red, lightRed)
+	b.awaitText(t, ".last", "Last leader: api-7d9f-x2x")
 
 	// The watcher keeps a gap only if it is longer than a handover.
 	pgtest.Eventually(t, patience, "the gap has lasted 7 seconds", func() (bool, string) {
@@ -153,7 +155,8 @@ func TestStatusPageInEachState(t *testing.T) {
 		}
 	}
 	b.awaitText(t, ".why", "SQLSTATE 28000") // invalid_authorization_specification
-	b.requireState(t, "unknown", "^Unknown who leads, for .*; last: api-7d9f-m4p$", amber, lightAmber)
+	b.requireState(t, "unknown", "^Unknown who leads, for ", amber, lightAmber)
+	b.awaitText(t, ".last", "Last leader: api-7d9f-m4p")
 }
 
 // A role without rights sees that a session holds the lock, but not what it does.

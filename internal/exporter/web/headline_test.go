@@ -13,12 +13,16 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// answers returns the answers on the status page, each after its class.
+// answers returns the answers on the status page, each after its class and before the last leader.
 func (r *rig) answers(t *testing.T) (answers []string) {
 	t.Helper()
-	section := regexp.MustCompile(`(?s)<section class="lock (\w+)">.*?<h2 class="answer">(.*?)</h2>`)
+	section := regexp.MustCompile(`(?s)<section class="lock (\w+)">.*?<h2 class="answer">(.*?)</h2>` +
+		`(?:\s*<p class="last">(.*?)</p>)?`)
 	for _, match := range section.FindAllStringSubmatch(r.get("/").Body.String(), -1) {
 		text := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(match[2], "")
+		if match[3] != "" {
+			text += "; " + match[3]
+		}
 		answers = append(answers, match[1]+": "+html.UnescapeString(text))
 	}
 	return answers
@@ -43,7 +47,7 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 	psql.Locks[0].OpenGap = lockwatch.Gap{Start: ended.End, Cause: lockwatch.VerdictNoReplica}
 	standby := lockwatch.Snapshot{InRecovery: true, LastSuccess: time.Now()}
 
-	const nobody = "bad: Nobody leads, for 2 minutes; last: api-7d9f"
+	const nobody = "bad: No leader for 2 minutes; Last leader: api-7d9f"
 	for name, tc := range map[string]struct {
 		then lockwatch.Snapshot // after leads, unless it is the first poll
 		only bool
@@ -53,11 +57,11 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 		"leader found at start": {found, true, "good: api leads, for at least 3 days"},
 		"start of term missed":  {missed, true, "good: api leads, for at least 3 days"},
 		"nobody":                {free(ended), false, nobody},
-		"nobody since start":    {never, true, "bad: Nobody leads, for at least 60 minutes"},
+		"nobody since start":    {never, true, "bad: No leader for at least 60 minutes"},
 		"psql":                  {psql, false, nobody},
 		"several":               {several, false, nobody},
-		"database down":         {down, false, "unsure: Unknown who leads, for 5 seconds; last: api-7d9f"},
-		"standby":               {standby, false, "unsure: Unknown who leads; last: api-7d9f"},
+		"database down":         {down, false, "unsure: Unknown who leads, for 5 seconds; Last leader: api-7d9f"},
+		"standby":               {standby, false, "unsure: Unknown who leads; Last leader: api-7d9f"},
 	} {
 		r := newRig(t, "one")
 		if !tc.only {
@@ -72,7 +76,7 @@ func TestPageAnswersWhoLeads(t *testing.T) {
 
 // The page and the API put each verdict into words.
 func TestHoldersAreDoubted(t *testing.T) {
-	const bad = "bad: Nobody leads, for at least 0 seconds"
+	const bad = "bad: No leader for at least 0 seconds"
 	for _, tc := range []struct {
 		name, app     string
 		key           lockkey.Key
@@ -154,9 +158,9 @@ func TestWhatIsWrongComesFirst(t *testing.T) {
 	r.poll(t, "d-led", heldBy(7, "two", time.Now(), true))
 	var order []string
 	for _, answer := range r.answers(t) {
-		order = append(order, strings.Split(answer, ",")[0])
+		order = append(order, regexp.MustCompile(`,? for `).Split(answer, 2)[0])
 	}
-	const want = "bad: Nobody leads | unsure: Unknown who leads | good: one leads | good: two leads"
+	const want = "bad: No leader | unsure: Unknown who leads | good: one leads | good: two leads"
 	if got := strings.Join(order, " | "); got != want {
 		t.Errorf("order %s, want %s", got, want)
 	}

@@ -37,14 +37,15 @@ func TestStatusPageShowsWhoLeadsOrWhyThatIsUnknown(t *testing.T) {
 	response := r.get("/")
 	got := pageText(response)
 	for _, want := range []string{
-		"held leader in db plexsphere-1 leads , for 25 hours",
+		"This page shows only the lock holder.",
+		"Database db , lock leader , key 1886156915/1 , target held plexsphere-1 leads , for 25 hours",
 		"First seen " + start.UTC().Format("2006-01-02 15:04 UTC") + " Last statement 1 second ago " +
 			"Waiting sessions 2",
-		"free leader in db Nobody leads , for at least 49 minutes; last: api",
+		"target free No leader for at least 49 minutes Last leader: api",
 		"api 8 " + ended.Start.UTC().Format("2006-01-02 15:04:05 UTC") + " between ",
 		"Reason: 3 sessions share the lock, which only one replica can hold.",
 		"Unknown who leads Reason: connection refused.",
-		"Unknown who leads Reason: the target was not polled yet.",
+		"Lock leader , key 1886156915/1 , target new Unknown who leads Reason: the target was not polled yet.",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page lacks %q:\n%s", want, got)
@@ -133,7 +134,7 @@ func TestTimelineOfABusyLockIsTruncated(t *testing.T) {
 		many = append(many, term)
 	}
 	r.poll(t, "busy", free(many...))
-	quiet, busy, _ := strings.Cut(pageText(r.get("/")), "busy leader in db")
+	quiet, busy, _ := strings.Cut(pageText(r.get("/")), "target busy")
 	const cut = "The timeline shows only the newest terms"
 	if !strings.Contains(quiet, "quiet-one, ") || strings.Contains(quiet, cut) {
 		t.Errorf("the quiet lock: %s", quiet)

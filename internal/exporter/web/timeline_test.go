@@ -118,7 +118,7 @@ func (r *rig) requirePage(t *testing.T, name, answer, bars, text string) {
 	}
 }
 
-const nobodyLeads, bLeads = "bad: Nobody leads, for 40 seconds; last: a", "good: b leads, for 20 seconds"
+const nobodyLeads, bLeads = "bad: No leader for 40 seconds; Last leader: a", "good: b leads, for 20 seconds"
 
 func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 	a, b, gap := streak{100, "a", "leads"}, streak{20, "b", "leads"}, streak{40, "", "free"}
@@ -152,11 +152,11 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		},
 		"free after unknown time": {
 			[]streak{a, {39, "", ""}, {10, "", "free"}},
-			"bad: Nobody leads, for at least 10 seconds; last: a", "term 0+600, unknown 600+300, gap 900+100", "",
+			"bad: No leader for at least 10 seconds; Last leader: a", "term 0+600, unknown 600+300, gap 900+100", "",
 		},
 		"no polls in a gap": {
 			[]streak{a, gap, {29, "", ""}, {10, "", "free"}},
-			"bad: Nobody leads, for at least 10 seconds; last: a",
+			"bad: No leader for at least 10 seconds; Last leader: a",
 			"term 0+600, unknown 700+200, gap 600+100, gap 900+100", "",
 		},
 		"a missed poll in a gap": {
@@ -208,11 +208,11 @@ func TestPageJudgesTermsOfEarlierReleasesByName(t *testing.T) {
 				past("silent", 40, termOf("a", 100, 0)), nobodyLeads, "term 0+600, gap 600+400", "but was silent",
 			},
 			"psql has left": {
-				past("", 0, a, termOf("psql", 40, 20)), "unsure: Unknown who leads; last: a",
+				past("", 0, a, termOf("psql", 40, 20)), "unsure: Unknown who leads; Last leader: a",
 				"term 0+600, unknown 800+200, gap 600+200", "psql held the lock",
 			},
 			"pgAdmin has left": {
-				past("", 0, a, termOf("pgAdmin 4 - CONN:7", 40, 20)), "unsure: Unknown who leads; last: a",
+				past("", 0, a, termOf("pgAdmin 4 - CONN:7", 40, 20)), "unsure: Unknown who leads; Last leader: a",
 				"term 0+600, unknown 800+200, gap 600+200", "pgAdmin 4 - CONN:7 held the lock",
 			},
 			"a stranger has left": {
@@ -233,7 +233,7 @@ func TestPageJudgesTermsOfEarlierReleasesByName(t *testing.T) {
 		r := newRig(t, "one")
 		r.poll(t, "one", past("", 0, a, termOf("psql", 40, 30)))
 		r.watch(t, 0, streak{20, "", "free"})
-		r.requirePage(t, "the last term gets gaps", "bad: Nobody leads, for at least 20 seconds; last: a",
+		r.requirePage(t, "the last term gets gaps", "bad: No leader for at least 20 seconds; Last leader: a",
 			"term 0+600, unknown 700+100, gap 600+100, gap 800+200", "psql held the lock")
 	})
 }
