@@ -17,9 +17,10 @@ func deploymentsPanel() *dashboard.PanelBuilder {
 
 func unhealthyPanel() *dashboard.PanelBuilder {
 	options := statOptions(common.BigValueColorModeValue, 20)
-	options.Orientation, options.TextMode = common.VizOrientationVertical, common.BigValueTextModeValueAndName
+	options.TextMode = common.BigValueTextModeValueAndName
 	return panel{
-		title: "Without exactly one leader", unit: exactCount, states: faultCount(),
+		title: "Without exactly one leader", unit: "suffix:deployments",
+		states: []state{{0, "0 deployments", plain}, {1, "1 deployment", red}, {2, "", red}},
 		queries: []query{
 			instantQuery("replicas say", countDeployments(replicasSay+" != 1")+"\nor 0 * count(plexsphere_background_leader{})"),
 			instantQuery("database says", countDeployments(databaseSays+" == 0")+"\nor 0 * count(leader_lock_held{})"),

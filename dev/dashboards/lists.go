@@ -13,6 +13,7 @@ import (
 
 const (
 	noneSeen = "none seen"
+	noneNow  = "none seen now" // a list says nothing about the rest of the time range
 
 	// The columns of a list: the legend, the value of its series, and its position from 0.
 	legendColumn, valueColumn, lineColumn = "Field", "Last", "Line"
@@ -20,7 +21,7 @@ const (
 
 // names shows up to limit lines on this colour. If there are more, the closing line says where they are.
 func (p panel) names(color string, size float64, limit int, closing string) *dashboard.PanelBuilder {
-	p.missing = cmp.Or(p.missing, noneSeen)
+	p.missing = cmp.Or(p.missing, noneNow)
 	return p.numbered("stat", closing).Options(legendsAsValues(common.VizOrientationHorizontal, size)).
 		WithTransformation(dropLines("greaterOrEqual", limit, "notEqual", closing)).
 		WithTransformation(dropLines("lowerOrEqual", limit, "equal", closing)).
@@ -30,7 +31,7 @@ func (p panel) names(color string, size float64, limit int, closing string) *das
 // listByDeployment shows all lines in a table that scrolls, each with a link. Its closing line stays only if there is
 // no other, because Grafana 12 says nothing about an empty table.
 func (p panel) listByDeployment() *dashboard.PanelBuilder {
-	const separator, parts, closing = " | ", `/^(.*?) \| ([^]*)$/`, "- | " + noneSeen
+	const separator, parts, closing = " | ", `/^(.*?) \| ([^]*)$/`, "- | " + noneNow
 	p.missing, p.queries = "-", slices.Clone(p.queries)
 	for i, q := range p.queries {
 		p.queries[i].legend = "{{deployment}}" + separator + q.legend
@@ -47,7 +48,7 @@ func (p panel) listByDeployment() *dashboard.PanelBuilder {
 		OverrideByName("Deployment", slices.Concat(linkToDeployment(), mapped(matching(parts, "$1", "")),
 			custom(object{"width": 170, "align": common.FieldTextAlignmentLeft}))).
 		OverrideByName(legendColumn, slices.Concat(
-			mapped(matching(`- \| `+noneSeen, noneSeen, ""), matching(parts, "$2", red)),
+			mapped(matching(`- \| `+noneNow, noneNow, ""), matching(parts, "$2", red)),
 			custom(object{"cellOptions": object{"type": common.TableCellDisplayModeColorBackground, "mode": "basic"}})))
 }
 

@@ -14,12 +14,13 @@ const within = ([begin, end], time) => begin <= time && time < end;
 /**
  * deployment returns what Prometheus scrapes. terms says when each replica claims to lead, and holders when each
  * session holds the lock. failures has the leader's failures in a row by loop, and jobs the exporter's verdict by job.
+ * jobTimes says by job since when it has that verdict, when it is due, and when it last succeeded.
  * replicasScraped limits when the replicas are scraped. beside is a second database, which is given in the same way.
  * The scrapes go on until end. By default, replica a leads, all is well, and the exporter reports no jobs.
  */
 export function deployment({ terms = { a: always, b: never, c: never }, holders = terms, ...rest } = {}) {
   const { end = now, labels, scraped = always, database = always, due = end + 60, failures = { invoices: 0 } } = rest;
-  const { replicasScraped = always, datname = 'app', beside, jobs } = rest;
+  const { replicasScraped = always, datname = 'app', beside, jobs, jobTimes } = rest;
   const metric = (name, more, value) =>
     series(name, { deployment: 'prod', ...labels, ...more }, (t) => (within(scraped, t) ? value(t) : undefined), end);
 
@@ -55,10 +56,12 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
   const schema = { ...target, datname, schemaname: 'public' };
   const verdicts = Object.entries(jobs ?? {}).flatMap(([loop, state]) => {
     const job = (name, value, more) => metric(`leader_job_${name}`, { ...lock, ...schema, loop, ...more }, value);
+    const times = { since: end - 60, due: end + 3000, success: state === 'failing' ? undefined : 60 };
+    Object.assign(times, jobTimes?.[loop]);
     return [
-      job('state', (t) => t > end - 60 || undefined, { verdict: state }),
-      job('due_timestamp_seconds', () => end + 3000),
-      job('last_success_timestamp_seconds', () => (state === 'failing' ? undefined : 60)),
+      job('state', (t) => t > times.since || undefined, { verdict: state }),
+      job('due_timestamp_seconds', () => times.due),
+      job('last_success_timestamp_seconds', () => times.success),
     ];
   });
   const all = [

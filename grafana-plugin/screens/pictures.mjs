@@ -28,10 +28,19 @@ function service(name, terms, more) {
 }
 
 // A gap of five minutes, and an overlap of four. The two handovers fall between scrapes, so the lines do not dip.
+// Two jobs are in trouble, so that the lists of problems and alerts have something to show.
+const at = (time) => Date.parse(`2026-${time}Z`) / 1000 - epoch;
 const shop = service(
   'shop',
   { x2x: until(500), k8p: [502, 1100], w7t: [1400, 2300], r2d: [2060, 3005], m4h: from(3007) },
-  { jobs: { backup: 'running', invoices: 'ok', newsletter: 'ok' } }
+  {
+    jobs: { backup: 'failing', invoices: 'ok', newsletter: 'overdue' },
+    jobTimes: {
+      backup: { since: at('12-01T09:45:10'), due: at('12-01T09:45:00'), success: at('11-30T09:51:37') },
+      invoices: { due: at('12-01T11:00:00'), success: at('12-01T10:00:04') },
+      newsletter: { since: at('12-01T09:45:00'), due: at('12-01T09:30:00'), success: at('11-24T09:32:18') },
+    },
+  }
 );
 const inputs = {
   deployment: shop,

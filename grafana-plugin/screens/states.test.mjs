@@ -14,7 +14,7 @@ const more = 'more under "All deployments"';
 
 // texts returns the lines of a list, all of which must have this colour. An empty list says so without a colour.
 function texts(lines, color) {
-  if (/^(none seen|nobody seen|no known blind spot) \(plain\)$/.test(lines)) {
+  if (/^(none seen now|nobody seen|no known blind spot) \(plain\)$/.test(lines)) {
     return [];
   }
   assert.ok(lines.endsWith(` (${color})`), lines);
@@ -79,16 +79,16 @@ test("the fleet's table has both witnesses of each election", async () => {
     return [fleet['Without exactly one leader'], ...cells(fleet['Who leads'], ...titles).split('; ')];
   };
   assert.deepEqual(await rows('two elections, one without a leader'), [
-    '1 (red), 1 (red)',
+    '1 deployment (red), 1 deployment (red)',
     'default, a, 1 leader (green), 1 leader (green), - (grey)',
     'mail, -, no leader (red), no leader (red), - (grey)',
   ]);
   assert.deepEqual(await rows('an overlap'), [
-    '1 (red), 0 (plain)',
+    '1 deployment (red), 0 deployments (plain)',
     'default, b, 2 leaders (red), 1 leader (green), - (grey)',
   ]);
   assert.deepEqual(await rows('one of two databases without a leader'), [
-    '0 (plain)',
+    '0 deployments (plain)',
     'default, a, not scraped (grey), 1 leader (green), 1 (red)',
   ]);
 });
@@ -109,7 +109,9 @@ test('pages come before tickets', async () => {
 test('twenty broken deployments all have their lines, and leave the legend and the notes as they are', async () => {
   const [fleet] = await show([screens[1]], manyBroken, { hasRules: false });
   assert.equal(fleet.Problems.length, 40);
-  assert.equal(cells(fleet.Problems.slice(-1), 'Deployment', 'Field'), 'shop-19, Nobody holds the lock (red)');
+  assert.equal(fleet['Without exactly one leader'], '20 deployments (red), 20 deployments (red)');
+  const last = fleet.Problems.slice(-1);
+  assert.equal(cells(last, 'Deployment', 'Field'), 'shop-19, Nobody holds the lock (red)');
   assert.deepEqual(fleet['Leaders over time'].legend, [
     'replicas say, at worst (blue)',
     'database says, at worst (plain)',
