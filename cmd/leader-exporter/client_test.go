@@ -43,3 +43,16 @@ func TestTermsTakesTheHTTPClientSettingsOfPrometheus(t *testing.T) {
 		}
 	}
 }
+
+func TestClientTellsAnUnknownSettingFromInvalidYAML(t *testing.T) {
+	for settings, want := range map[string]string{
+		"\nsigv4: {region: eu-west-1}":        "line 2: unsupported setting",
+		"http_headers: {X-Scope-OrgID: team}": "http_headers: {NAME: {values: [VALUE]}}",
+		"basic_auth: {":                       "invalid YAML",
+	} {
+		file := "--http.config.file=" + string(newTestFile(t, settings))
+		if _, _, problem := command(t, "terms", "--url=http://"+freeAddress(t), file); !strings.Contains(problem, want) {
+			t.Errorf("%s: no %q in %s", settings, want, problem)
+		}
+	}
+}

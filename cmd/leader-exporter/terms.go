@@ -104,10 +104,23 @@ func (o termsOptions) reader(ctx context.Context, file string) (console.ReadTerm
 	return func(q history.Query) (status.TermsResponse, error) {
 		response, err := web.ReadTerms(ctx, client, exporter, q)
 		if err != nil {
-			return response, fmt.Errorf("--url=%s: %w", exporter.Redacted(), err)
+			return response, requestError(exporter, err)
 		}
 		return response, nil
 	}, nil
+}
+
+// requestError describes a failed request. It omits the whole login, because a user name can be a token.
+func requestError(exporter *url.URL, err error) error {
+	if strings.Contains(exporter.Path+exporter.RawQuery+exporter.Fragment, "@") { // the host is a part of the login
+		return errors.New("--url: the request failed: percent-encode the special characters of the password")
+	}
+
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		err = request.Err
+	}
+
+	return fmt.Errorf("--url=%s://%s%s: %w", exporter.Scheme, exporter.Host, exporter.Path, err)
 }
 
 // address parses the address of the exporter. The error omits the address if it may contain a password.

@@ -48,6 +48,7 @@ PLEXSPHERE_DSN, it only serves these pages.`
 
 // run runs the program and returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	redacted := cli.NewRedactor(stderr)
 	code, hint := exitUsage, " (try --help)" // until the flags are valid
 	var up upOptions
 	upCommand := &cobra.Command{Use: "up", Short: "Start all processes and print what happens. This is the default."}
@@ -71,14 +72,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			return err
 		}
 		code, hint = exitBroken, ""
-		return replica.Run(ctx, rep.Options, slog.New(slog.NewTextHandler(stderr, nil)))
+		return replica.Run(ctx, rep.Options, slog.New(slog.NewTextHandler(redacted, nil)))
 	}
 
 	root := &cobra.Command{Use: "plexsphere-demo [command]", Long: help, RunE: upCommand.RunE}
 	root.Flags().AddFlagSet(upCommand.Flags())
 	root.AddCommand(upCommand, replicaCommand)
-	if err := cli.Execute(root, args, stdout, stderr); err != nil {
-		fmt.Fprintf(stderr, "plexsphere-demo: %v%s\n", err, hint)
+	if err := cli.Execute(root, args, stdout, redacted); err != nil {
+		fmt.Fprintf(redacted, "plexsphere-demo: %v%s\n", err, hint)
 		return code
 	}
 	return exitOK

@@ -35,6 +35,9 @@ func TestRunReportsWrongFlags(t *testing.T) {
 		{"--replicas=0", exitUsage, "--replicas=0: want 1 to 50"},
 		{"replica --no-step-down-when-exhausted --cooldown=-1s", exitUsage, "--cooldown=-1s: want at least 0s"},
 		{"down", exitUsage, "unexpected down"},
+		{"replica postgres://me:s3cret@db/app", exitUsage, "unexpected postgres://xxxxx (try"},
+		{"up -grafana=http://me:s3cret@localhost", exitUsage, "long flags begin with two dashes"},
+		{"up --exporter=/bin/true --prometheus=http://me:s3cret@localhost", exitBroken, "--prometheus=http://xxxxx: "},
 		{"up --loop-interval=1ms", exitUsage, "--loop-interval=1ms: want at least 50ms"},
 		{"replica --loop-interval=0s", exitUsage, "--loop-interval=0s: want at least 1ms"},
 		{"replica --worker-restarts=-1", exitUsage, "--worker-restarts=-1: want 0 or more"},
@@ -47,7 +50,7 @@ func TestRunReportsWrongFlags(t *testing.T) {
 		t.Setenv("PLEXSPHERE_DSN", "")
 		var stdout, stderr bytes.Buffer
 		code := run(t.Context(), strings.Fields(tc.args), &stdout, &stderr)
-		if code != tc.code || !strings.Contains(stderr.String(), tc.want) {
+		if code != tc.code || !strings.Contains(stderr.String(), tc.want) || strings.Contains(stderr.String(), "s3cret") {
 			t.Errorf("%q: exit code %d, stderr %q; want %d and %q", tc.args, code, stderr.String(), tc.code, tc.want)
 		}
 	}

@@ -41,6 +41,7 @@ func main() { cli.Main(run) }
 
 // run is the whole program. It returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	redacted := cli.NewRedactor(stderr)
 	const failed, usage = 1, 2
 	code := usage
 	var p plan
@@ -51,7 +52,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			return errors.New("want at least one transaction, one handover and 1ms")
 		}
 		code = failed
-		return prove(ctx, cmp.Or(dsn, input.Variable("DSN")), commits, p, stdout, stderr)
+		return prove(ctx, cmp.Or(dsn, input.Variable("DSN")), commits, p, stdout, redacted)
 	}}
 	root.Flags().StringVar(&dsn, "dsn", "", "`URL` of a database. It must lead directly to the server, over TCP. The "+
 		"program creates the schema "+schema+" there and drops it at the end. Default: the environment variable DSN, or a "+
@@ -60,8 +61,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root.Flags().IntVar(&p.transactions, "transactions", 10000, "How many transactions commit in each way, at least.")
 	root.Flags().IntVar(&p.handovers, "handovers", 50, "How often the leader loses its session in each way.")
 	root.Flags().DurationVar(&p.interval, "interval", 250*time.Millisecond, "Time between two checks of a replica.")
-	if err := cli.Execute(root, args, stdout, stderr); err != nil {
-		fmt.Fprintf(stderr, "proof: %v\n", err)
+	if err := cli.Execute(root, args, stdout, redacted); err != nil {
+		fmt.Fprintf(redacted, "proof: %v\n", err)
 		return code
 	}
 	return 0

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -36,14 +37,15 @@ func setVersion() {
 
 // Execute runs the command that the arguments select. It returns errors and does not print them. No command takes
 // arguments besides its flags.
-func Execute(root *cobra.Command, args []string, stdout, stderr io.Writer) error {
+func Execute(root *cobra.Command, args []string, stdout io.Writer, stderr *Redactor) error {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	args, err := translate(root, args)
+	translated, err := translate(root, args)
+	stderr.learn(slices.Concat(args, translated))
 	if err != nil {
 		return err
 	}
-	root.SetArgs(args)
+	root.SetArgs(translated)
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SuggestionsMinimumDistance = 2
 	root.Version = fmt.Sprintf("%s (revision %s, %s)", version.Version, version.GetRevision(), version.GoVersion)
@@ -74,8 +76,13 @@ func printUsage(cmd *cobra.Command) error {
 	return nil
 }
 
-// shorten returns an error such as "--limit=x: invalid syntax" for a wrong value.
+// shorten returns an error such as "--limit=x: invalid syntax" for a wrong value. It omits what follows an unknown flag
+// with one dash, which can be a password.
 func shorten(err error) error {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() != "" {
+		return fmt.Errorf("unknown flag: -%s: long flags begin with two dashes", unknown.GetSpecifiedName())
+	}
+
 	wrong, ok := errors.AsType[*pflag.InvalidValueError](err)
 	if !ok {
 		return err
