@@ -14,21 +14,21 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// declareFlags declares the flags of all commands, and the command jobs, which brings its own.
+// declareFlags declares the global flags. [commandHelps] says which commands they affect.
 func (p *program) declareFlags(root *cobra.Command) {
 	flags := root.PersistentFlags()
-	flags.StringVar(&p.targets.File, "config.file", "", "Configuration `file` with targets, locks and labels.")
+	flags.StringVar(&p.targets.File, "config.file", "", "YAML `file` that lists the servers (targets) and their locks.")
 	flags.BoolVar(&p.configCheck, "config.check", false, "Validate the configuration and exit.")
 	flags.Var((*duration)(&p.targets.PollInterval), "poll.interval", fmt.Sprintf("Time between two polls of a server. "+
-		"Default: poll_interval in the file, or %v.", lockwatch.DefaultPollInterval))
+		"Default: poll_interval in --config.file, or %v.", lockwatch.DefaultPollInterval))
 	flags.Var((*duration)(&p.targets.PollTimeout), "poll.timeout", fmt.Sprintf("Time that one poll may take, including "+
-		"the connection. Default: poll_timeout in the file, or %v.", lockwatch.DefaultPollTimeout))
+		"the connection. Default: poll_timeout in --config.file, or %v.", lockwatch.DefaultPollTimeout))
 	flags.Float64Var(&p.targets.MaxDutyCycle, "poll.max-duty-cycle", lockwatch.DefaultMaxDutyCycle,
-		"Share of its time that a server may spend on reading pg_locks. 0.02 is 2 %.")
+		"Largest fraction of time that PostgreSQL may spend on reading pg_locks. 0.02 is 2 %.")
 	flags.StringVar(&p.history.Path, "history.path", "",
-		"History `file`. Without one, the history is lost when the exporter stops.")
+		"The `file` for the history of leaders. Without a file, the history is lost when the exporter stops.")
 	p.history.Retention = 90 * 24 * time.Hour
-	flags.Var((*model.Duration)(&p.history.Retention), "history.retention", "How long to keep a term after its end.")
+	flags.Var((*model.Duration)(&p.history.Retention), "history.retention", "How long the history keeps a past leader.")
 
 	p.web.FlagConfig = &toolkit.FlagConfig{
 		WebListenAddresses: flags.StringArray("web.listen-address", []string{":18861"},

@@ -39,24 +39,24 @@ type jobsCommand struct {
 // newJobs returns the command jobs with the commands below it.
 func (p *program) newJobs() *cobra.Command {
 	c := &jobsCommand{program: p, pauseFor: model.Duration(24 * time.Hour)}
-	jobs := c.newCommand("jobs", "List the scheduled jobs, problems first, or change one.", c.list)
+	jobs := c.newCommand("jobs", "List the scheduled jobs, or run, skip, pause or remove a job.", c.list)
 	jobs.SuggestionsMinimumDistance = 2
 	p.declareOutput(jobs, "table")
 	list := c.newCommand("list", "List the scheduled jobs. This is the default.", c.list)
 	p.declareOutput(list, "table")
-	pause := c.newCommand("pause NAME", "Keep a job from starting for a while.", c.pause)
+	pause := c.newCommand("pause NAME", "Pause a job for a limited time.", c.pause)
 	pause.Flags().Var(&c.pauseFor, "for", "How long a pause lasts, such as 30m or 7d.")
 	commands := []*cobra.Command{
 		list,
 		c.newCommand("run NAME", "Make the leader run a job now.", c.runNow),
-		c.newCommand("skip NAME", "Give up the due times of a job that have passed.", c.skip),
+		c.newCommand("skip NAME", "Skip a job's pending runs.", c.skip),
 		pause,
-		c.newCommand("resume NAME", "End the pause of a job.", c.resume),
+		c.newCommand("resume NAME", "Resume a paused job.", c.resume),
 		c.newCommand("remove NAME", "Delete the rows of a job that the service no longer has.", c.remove),
 	}
 	for _, cmd := range append(commands, jobs) {
-		cmd.Flags().StringVar(&c.job.Election, "election", "", "The `name` or key of the election. Default: any, but a "+
-			"change stays within the configured elections if one of them has a name.")
+		cmd.Flags().StringVar(&c.job.Election, "election", "", "The `name` or lock key of the election. Default: all, "+
+			"but if you have configured a named election, changes apply only to the configured elections.")
 	}
 	jobs.AddCommand(commands...)
 	jobs.AddCommand(c.newCommand("sql", "Print the SQL that creates the table for pauses and errors.", c.printSQL))
@@ -92,11 +92,11 @@ func (c *jobsCommand) newCommand(use, short string, do func(context.Context) err
 		return err
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&c.target, "target", "", "The `name` of the target, if the configuration has several.")
-	flags.StringVar(&c.datname, "datname", "", "The `database` of the jobs. Default: the configured one, or that of "+
-		"the leader if it has no jobs.")
-	flags.StringVar(&c.job.Schema, "schema", "", "The `schema` of the jobs' tables. Default: jobs.schema in the file, "+
-		"or the only one that has them.")
+	flags.StringVar(&c.target, "target", "", "The `name` of the server, if --config.file lists several targets.")
+	flags.StringVar(&c.datname, "datname", "", "The `database` of the jobs. Default: the configured database or, "+
+		"if that has no jobs, the leader's database.")
+	flags.StringVar(&c.job.Schema, "schema", "", "The `schema` of the jobs' tables. Default: jobs.schema in "+
+		"--config.file, or the only schema with such tables.")
 	return cmd
 }
 

@@ -15,10 +15,10 @@ import (
 // declareRules declares the flags of rules. The defaults are in package alerts.
 func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 	flags.Var((*duration)(&r.CheckInterval), "check-interval",
-		"Check interval of the replicas. Default: the longest one in the configuration, or 5s.")
+		"How often each replica checks or tries to take the lock. Default: the longest configured check interval, or 5s.")
 	flags.Var((*duration)(&r.ScrapeInterval), "scrape-interval",
-		"Longest interval at which Prometheus scrapes replicas and exporter, up to 2m. A shorter one makes alerts "+
-			"quicker. Default: 1m.")
+		"Longest interval at which Prometheus scrapes replicas and exporter, up to 2m. A shorter interval makes "+
+			"alerts fire sooner. Default: 1m.")
 	flags.Var((*duration)(&r.ScrapeTimeout), "scrape-timeout",
 		"How long a scrape may take. Default: 10s, or --scrape-interval if that is shorter.")
 	flags.Var((*duration)(&r.EvaluationInterval), "evaluation-interval",
@@ -28,24 +28,25 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 		"The group_wait of Alertmanager. Warnings about gaps and overlaps last ten times as long. 0s gives the same rules "+
 			"as the default, because a warning must also outlast group_interval. Default: 30s.")
 	flags.Var((*duration)(&r.EpisodeThreshold), "episode-threshold",
-		"Warn only of gaps and overlaps that last longer than this. It must be at least one check interval. "+
-			"Default: 1.1 check intervals.")
+		"Warn only of gaps (no leader) and overlaps (several leaders) that last longer than this. The minimum is one "+
+			"check interval. Default: 1.1 check intervals.")
 	flags.StringSliceVar(&r.GroupBy, "group-by", nil,
 		"The `label` that identifies a deployment. You can repeat the flag. Default: deployment.")
 	flags.StringVar(&r.Selector, "selector", "",
 		"More label `matchers` for each query, such as region=\"eu\",env=~\"prod.*\".")
-	flags.StringVar(&r.Lock, "lock", "", "The `name` of the lock that the rules cover. Default: background-leader.")
+	flags.StringVar(&r.Lock, "lock", "", "The `name` (not the key) of the lock to cover. Default: background-leader.")
 	flags.StringVar(&r.RunbookBaseURL, "runbook-base-url", "",
 		"The HTTP or HTTPS `URL` of the folder with the runbooks. Default: this project's runbooks.")
 	flags.StringVar((*string)(&r.Format), "format", "", "prometheus for a rule file, prometheusrule for the Prometheus "+
 		"Operator, or grafana for a provisioning file of Grafana's own alerting. Default: prometheus.")
 	flags.StringToStringVar(&r.ResourceLabels, "resource-label", nil, "Label of the PrometheusRule, as `name=value`. The "+
-		"Prometheus Operator selects it. You can repeat the flag. Default: release=kube-prometheus-stack.")
+		"Prometheus Operator selects rules by this label. You can repeat the flag. "+
+		"Default: release=kube-prometheus-stack.")
 	flags.Lookup("resource-label").DefValue = "" // hides "(default [])" in the help
 	flags.StringVar(&r.DataSourceUID, "datasource-uid", "",
 		"UID of the Prometheus data source in Grafana. --format=grafana needs it.")
 	flags.StringVar(&r.GrafanaName, "grafana-name", "",
-		"With --format=grafana, the `name` of a further set of rules. Without one, a second file replaces the first.")
+		"With --format=grafana, the `name` of another rule set. Without a name, a second file replaces the first.")
 	flags.StringVar(&r.GrafanaURL, "grafana-url", "", "The `URL` of your Grafana. Alerts then link to their dashboard.")
 }
 

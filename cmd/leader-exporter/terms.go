@@ -31,7 +31,7 @@ func (o *termsOptions) declare(flags *pflag.FlagSet) {
 		"Address of the exporter to ask. With --history.path, terms reads that file instead.")
 	flags.StringVar(&o.httpConfig, "http.config.file", "",
 		"The `file` with the login, TLS settings and proxy for the exporter, as in http_config of Prometheus.")
-	flags.StringVar(&o.query.Target, "target", "", "Print only terms on this target.")
+	flags.StringVar(&o.query.Target, "target", "", "Print only terms on the server with this target `name`.")
 	flags.StringVar(&o.query.Datname, "datname", "", "Print only terms in this database.")
 	flags.StringVar(&o.query.Lock, "lock", "", "Print only terms of this lock, such as background-leader/billing.")
 	flags.Func("from", "Start of the period to print. Use an RFC 3339 `time`, or 24h for 24 hours ago.",

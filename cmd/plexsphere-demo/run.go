@@ -30,7 +30,7 @@ leader changes and when an alert fires or is resolved. Kill any of the programs:
 "up" says what happens, and restarts it after a few seconds. Press Ctrl-C to
 stop all processes and delete all files.
 
-With --tour, "up" first injects three faults, and prints pages but no tickets.
+With --tour, "up" first injects three faults, and prints only critical alerts.
 If a step does not go as described, it says why and heals the fault. The demo
 then keeps running, and its exit code is 1.
 
@@ -44,7 +44,13 @@ otherwise:
 
 const replicaHelp = `Runs one replica on the database in PLEXSPHERE_DSN until SIGTERM. It takes part
 in the election, runs background loops, and serves /metrics and /readyz. Without
-PLEXSPHERE_DSN, it only serves these pages.`
+PLEXSPHERE_DSN, it only serves these endpoints.`
+
+// The examples in the help. Tests run them.
+const (
+	upExample      = "plexsphere-demo up --tour"
+	replicaExample = "export PLEXSPHERE_DSN='postgres://app@localhost/demo'\nplexsphere-demo replica --name=api-1"
+)
 
 // run runs the program and returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -52,6 +58,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	code, hint := exitUsage, " (try --help)" // until the flags are valid
 	var up upOptions
 	upCommand := &cobra.Command{Use: "up", Short: "Start all processes and print what happens. This is the default."}
+	upCommand.Example = upExample
 	up.declare(upCommand.Flags())
 	upCommand.RunE = func(*cobra.Command, []string) error {
 		if err := up.validate(); err != nil {
@@ -66,6 +73,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	var rep replicaOptions
 	replicaCommand := &cobra.Command{Use: "replica", Short: "Run one replica until SIGTERM.", Long: replicaHelp}
+	replicaCommand.Example = replicaExample
 	rep.declare(replicaCommand.Flags())
 	replicaCommand.RunE = func(*cobra.Command, []string) error {
 		if err := rep.validate(); err != nil {
@@ -75,7 +83,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return replica.Run(ctx, rep.Options, slog.New(slog.NewTextHandler(redacted, nil)))
 	}
 
-	root := &cobra.Command{Use: "plexsphere-demo [command]", Long: help, RunE: upCommand.RunE}
+	root := &cobra.Command{Use: "plexsphere-demo [command]", Long: help, Example: upExample, RunE: upCommand.RunE}
 	root.Flags().AddFlagSet(upCommand.Flags())
 	root.AddCommand(upCommand, replicaCommand)
 	if err := cli.Execute(root, args, stdout, redacted); err != nil {

@@ -49,7 +49,7 @@ The tour is over: 3 of 3 steps went as described. The demo keeps running.`
 // the command that the demo suggests works, and the demo passes its own checks.
 func TestLongTourShowsBothPages(t *testing.T) {
 	t.Parallel()
-	d := startDemo(t, "--tour", "--duration=5s")
+	d := startDemo(t, strings.Fields(strings.TrimPrefix(upExample, "plexsphere-demo up")+" --duration=5s")...)
 	tutorial, err := pgx.Connect(t.Context(), d.await(t, `An empty database for your own replicas: (\S+)`)[1])
 	if err != nil {
 		t.Fatal(err)

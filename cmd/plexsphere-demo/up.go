@@ -25,7 +25,7 @@ type upOptions struct {
 }
 
 func (o *upOptions) declare(flags *pflag.FlagSet) {
-	flags.BoolVar(&o.Tour, "tour", false, "First show a takeover, the page for no leader, and the page for two leaders. "+
+	flags.BoolVar(&o.Tour, "tour", false, "First show a takeover, the no-leader alert and the multiple-leader alert. "+
 		"--duration and --kill-leader-every start after that.")
 	flags.IntVar(&o.Replicas, "replicas", 3, "Number of replicas.")
 	flags.DurationVar(&o.CheckInterval, "check-interval", 2*time.Second,

@@ -56,11 +56,14 @@ func Execute(root *cobra.Command, args []string, stdout io.Writer, stderr *Redac
 	return shorten(root.Execute())
 }
 
-// printUsage prints the commands and the flags. Unlike cobra's own function, it wraps long lines.
+// printUsage prints the example, the commands and the flags. Unlike cobra's own function, it wraps long lines.
 func printUsage(cmd *cobra.Command) error {
 	const width = 80
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Usage: %s\n", cmd.UseLine())
+	if cmd.HasExample() {
+		fmt.Fprintf(out, "\nExample:\n  %s\n", strings.ReplaceAll(cmd.Example, "\n", "\n  "))
+	}
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprint(out, "\nCommands:\n")
 	}
@@ -70,8 +73,8 @@ func printUsage(cmd *cobra.Command) error {
 		}
 	}
 	fmt.Fprintf(out, "\nFlags:\n%s", cmd.LocalNonPersistentFlags().FlagUsagesWrapped(width))
-	if shared := cmd.Root().PersistentFlags(); shared.HasFlags() {
-		fmt.Fprintf(out, "\nFlags of all commands:\n%s", shared.FlagUsagesWrapped(width))
+	if shared := cmd.Root().PersistentFlags(); shared.HasAvailableFlags() {
+		fmt.Fprintf(out, "\nGlobal flags:\n%s", shared.FlagUsagesWrapped(width))
 	}
 	return nil
 }

@@ -1,0 +1,116 @@
+package main
+
+// The parts that several commands share. All texts fit a terminal of 80 columns, and a test runs each example.
+const (
+	namingTheDatabase = `
+
+Set LEADER_EXPORTER_DSN to the connection string of your service's database, or
+pass --config.file. "leader-exporter --help" lists the other ways to connect.`
+
+	namingTheLock = `
+
+Without --config.file, these environment variables describe the leader's lock.
+The Go library's default election needs none of them.
+
+  LEADER_EXPORTER_KEY             a custom key; "leader-exporter locks" finds it
+  LEADER_EXPORTER_ELECTION        the election's name in the Go library
+  LEADER_EXPORTER_CHECK_INTERVAL  how often the leader sends a statement on the
+                                  lock's connection: a time such as 5s, or none`
+
+	exportDSN = "export LEADER_EXPORTER_DSN='postgres://app@localhost/app'\n"
+	exportKey = "# Only for a custom key. Copy your line from the output of locks:\n" +
+		"export LEADER_EXPORTER_KEY=42 LEADER_EXPORTER_CHECK_INTERVAL=none\n"
+)
+
+const (
+	rootDetails = `Show which replica of your service is the leader, and export that to Prometheus.
+The leader is the replica that holds a PostgreSQL advisory lock.
+
+To set up alerts, run these commands in order: locks, check, serve, rules and
+doctor. Each has its own --help. Without a command, leader-exporter runs serve.
+
+Without --config.file, the first of these environment variables that is set
+selects the database:
+
+  LEADER_EXPORTER_DSN       a connection string
+  LEADER_EXPORTER_DSN_FILE  the path of a file with a connection string
+  PLEXSPHERE_DSN            the connection string of the replicas
+  PGHOST, PGDATABASE, ...   the variables of libpq
+
+LEADER_EXPORTER_PASSWORD_FILE is the path of a file with the password. That file
+and the DSN file are read again for each connection.
+LEADER_EXPORTER_PASSWORD_COMMAND is a shell command that prints the password,
+such as a short-lived cloud token. There are no flags for passwords, because
+other users of the machine can see flags. Set sslmode=verify-full for a server
+on the network.` + namingTheLock + `
+
+Only global flags can be set through the environment. For example,
+LEADER_EXPORTER_POLL_INTERVAL sets --poll.interval.
+
+Exit codes:
+
+  0  success; for check: one replica leads
+  1  check: no replica leads, or the leader has an unexpected name
+     doctor: the setup has a mistake, or a paging alert is firing
+  2  check: several sessions share the lock
+  3  the server does not answer, or the configuration or the command
+     line is invalid
+  4  serve: cannot listen, for example because the port is in use`
+	rootExample = exportDSN + "leader-exporter locks\n" + exportKey + "leader-exporter check"
+
+	serveDetails = `The status page is at /. Have Prometheus scrape /metrics, and add a deployment
+label in the scrape job, such as deployment="prod".` + namingTheDatabase + namingTheLock
+	serveExample = exportDSN + exportKey + "leader-exporter serve --web.listen-address=localhost:18861"
+
+	checkDetails = `The verdict is "held" if a replica leads, and "unheld" if the lock is free or
+you gave the wrong key. The exit code is 0 if a replica leads, 1 if no expected
+replica leads, 2 if several sessions share the lock, and 3 after an error.` + namingTheDatabase + namingTheLock
+	checkExample = exportDSN + exportKey + "leader-exporter check"
+
+	locksDetails = `Run this while your service has a leader. Below the list, the command prints the
+settings with which check and serve watch a lock.` + namingTheDatabase
+	locksExample = exportDSN + "leader-exporter locks"
+
+	watchDetails = `The command polls the database, and needs no running exporter.` + namingTheDatabase + namingTheLock
+	watchExample = exportDSN + exportKey + "leader-exporter watch"
+
+	termsDetails = `A term is a period in which one session held the leader's lock. The command asks
+a running exporter or reads its history file, and needs no database.`
+	termsExample = "leader-exporter terms --url=http://localhost:18861 --from=24h --gaps"
+
+	rulesDetails = `Save the output, list the file under rule_files in prometheus.yml, and reload
+Prometheus. Give the scrape jobs of the exporter and of your replicas the same
+deployment label. In Alertmanager, route severity="critical" to your pager. Then
+check the result with "leader-exporter doctor".
+
+The command needs no database. A key in LEADER_EXPORTER_KEY needs no flag here.`
+	rulesExample = "leader-exporter rules > background-leader.rules.yaml"
+
+	doctorDetails = `The command follows BackgroundLeaderMissing and BackgroundLeaderMultiple through
+your running Prometheus and Alertmanager, and prints each problem with its fix.
+It only reads, and needs no database. To detect multiple leaders, each replica
+must publish the gauge plexsphere_background_leader: 1 if it leads, otherwise 0.
+
+The exit code is 1 if the setup has a mistake or a paging alert is firing, and 3
+after an error. An answer can be "no" or "not checked" even with exit code 0.`
+	doctorExample = "leader-exporter doctor --prometheus.url=http://localhost:9090"
+)
+
+// The texts of jobs and of the commands below it.
+const (
+	roleForJobs = `
+Connect as your service's role, and never as a superuser.`
+
+	jobsDetails = `These are the jobs that your service schedules with the Go library. The leader
+notices a change within 10 seconds.`
+	jobsListDetails = `Jobs with problems come first. A failing job does not change the exit code.`
+	jobsRunDetails  = `The command does not wait for the run, or change the regular schedule.`
+	jobsSkipDetails = `The job runs again at its next scheduled time. If the job always starts before
+you can skip it, pause it first.`
+	jobsPauseDetails = `A run that has started continues. A job that becomes due during the pause runs
+once afterwards.`
+	jobsResumeDetails = `If the job became due during the pause, it runs once.`
+	jobsRemoveDetails = `Run this after you delete or rename a job in your code. Do not remove a job that
+a standby replica still defines.`
+	jobsSQLDetails = `Run the output in a migration, including its GRANT statements.`
+)
