@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
@@ -207,12 +206,12 @@ func (c *Cluster) CloseStandbySessions(ctx context.Context) error {
 
 // RestartHAProxy closes all connections through HAProxy.
 func (c *Cluster) RestartHAProxy() error {
-	return errors.Join(c.stop("haproxy", syscall.SIGTERM), c.startHAProxy())
+	return errors.Join(c.kill("haproxy"), c.startHAProxy())
 }
 
 // RestartPgBouncer closes all connections through PgBouncer.
 func (c *Cluster) RestartPgBouncer() error {
-	return errors.Join(c.stop("pgbouncer", syscall.SIGTERM), c.startPgBouncer())
+	return errors.Join(c.kill("pgbouncer"), c.startPgBouncer())
 }
 
 func (c *Cluster) startEtcd() error {

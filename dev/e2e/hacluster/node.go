@@ -63,7 +63,7 @@ func (n *Node) Remove() error {
 }
 
 // KillPatroni kills Patroni. PostgreSQL continues.
-func (n *Node) KillPatroni() error { return n.cluster.stop(n.Name, syscall.SIGKILL) }
+func (n *Node) KillPatroni() error { return n.cluster.kill(n.Name) }
 
 // Signal sends a signal to the main process of PostgreSQL. SIGTERM, SIGINT and SIGQUIT shut it down.
 func (n *Node) Signal(signal syscall.Signal) error {
@@ -160,7 +160,7 @@ func (n *Node) stop() error {
 	_ = pgserver.SignalAll(pid, syscall.SIGCONT)
 	for begin := time.Now(); pgserver.IsRunning(pid); time.Sleep(probeEvery) {
 		if time.Since(begin) > stopTimeout {
-			return errors.Join(err, fmt.Errorf("hacluster: process %d of %s does not stop", pid, n.Name))
+			_ = pgserver.SignalAll(pid, syscall.SIGKILL) // it may have ended meanwhile
 		}
 	}
 	return err

@@ -74,23 +74,21 @@ func find(program string) (string, error) {
 	return "", fmt.Errorf("no %s on PATH or in /usr/sbin; to install it on Debian: make setup", program)
 }
 
-// stop stops a program, if it runs.
-func (p *processes) stop(name string, signal syscall.Signal) error {
+// kill ends a program, if it runs. After SIGTERM, a server may wait for its clients, as PgBouncer does.
+func (p *processes) kill(name string) error {
 	process := p.running[name]
 	if process == nil {
 		return nil
 	}
 	delete(p.running, name)
-	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
-	defer cancel()
-	return process.Stop(ctx, signal)
+	return process.Stop(context.Background(), syscall.SIGKILL)
 }
 
 // killAll kills all programs and deletes all files.
 func (p *processes) killAll() error {
 	var problems []error
 	for name := range p.running {
-		problems = append(problems, p.stop(name, syscall.SIGKILL))
+		problems = append(problems, p.kill(name))
 	}
 	return errors.Join(append(problems, os.RemoveAll(p.folder))...)
 }

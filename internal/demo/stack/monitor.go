@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os/exec"
 	"strings"
+	"syscall"
 	"time"
 
 	"gopkg.in/yaml.v3"
@@ -146,8 +147,12 @@ func (m *Monitor) Scrapes(ctx context.Context, d *Deployment) bool {
 	return found
 }
 
-// Close stops all processes and the receiver.
+// Close kills all processes and stops the receiver. A clean stop can be slow, and nobody needs the data that it saves.
 func (m *Monitor) Close() error {
+	for _, process := range m.Running {
+		_ = process.Signal(syscall.SIGKILL) // Stop reports a process that takes no signal
+	}
+
 	err := m.Stop()
 	if m.Receiver != nil {
 		m.Receiver.close()

@@ -25,7 +25,6 @@ const (
 	program = "pgbouncer"
 
 	startTimeout = 30 * time.Second
-	stopTimeout  = 10 * time.Second
 	probeEvery   = 20 * time.Millisecond
 )
 
@@ -109,13 +108,12 @@ func (b *Bouncer) Reload(ctx context.Context, mode string) error {
 	return b.Admin(ctx, "RELOAD")
 }
 
-// Close stops the PgBouncer and deletes its files. A second Close does nothing.
+// Close kills the PgBouncer and deletes its files. A second Close does nothing.
 func (b *Bouncer) Close() error {
 	var err error
 	if b.process != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
-		defer cancel()
-		err = b.process.Stop(ctx, syscall.SIGTERM)
+		// Since version 1.23, PgBouncer answers SIGTERM by waiting for its clients.
+		err = b.process.Stop(context.Background(), syscall.SIGKILL)
 	}
 	return errors.Join(err, os.RemoveAll(b.folder))
 }

@@ -184,6 +184,7 @@ func TestStartReportsWhyItFailed(t *testing.T) {
 
 func TestCloseCanBeCalledTwice(t *testing.T) {
 	bouncer, dsn := start(t, pgbouncer.Options{})
+	connect(t, dsn) // an open client must not delay it
 	for range 2 {
 		if err := bouncer.Close(); err != nil {
 			t.Fatal(err)

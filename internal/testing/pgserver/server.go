@@ -151,7 +151,14 @@ func (s *Server) Stop(mode Mode) error {
 // Close shuts the server down and deletes its files. A second Close does nothing.
 func (s *Server) Close() error {
 	s.resumeAll()
-	return errors.Join(s.Stop(Immediate), os.RemoveAll(s.folder))
+
+	// SIGKILL alone would leave its shared memory behind.
+	err := s.Stop(Immediate)
+	if errors.Is(err, context.DeadlineExceeded) { // Stop has killed it, and nobody needs its data
+		err = nil
+	}
+
+	return errors.Join(err, os.RemoveAll(s.folder))
 }
 
 // DSN returns the connection string of a database over TCP, for the superuser.
