@@ -3,6 +3,7 @@ package collector_test
 import (
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -102,6 +103,33 @@ func TestSharedLockIsNotHeldAndHeartbeatAgeCanBeZero(t *testing.T) {
 	}
 }
 
+func TestOnlyAHolderThatLeadsCountsAsLedAndHasATermAge(t *testing.T) {
+	leading := []string{"held 1", "led 1", "term_age_seconds 60"}
+	onlyHolding := []string{"held 1", "led 0"}
+	sample := regexp.MustCompile(`(?m)^leader_lock_(held|led|term_age_seconds)\{.*\}( .*)$`)
+
+	for verdict, want := range map[lockwatch.Verdict][]string{
+		lockwatch.VerdictLeads:      leading,
+		lockwatch.VerdictUnexpected: leading,
+		lockwatch.VerdictNoReplica:  onlyHolding,
+		lockwatch.VerdictSilent:     onlyHolding,
+		lockwatch.VerdictPrepared:   onlyHolding,
+		lockwatch.VerdictWaiting:    onlyHolding,
+	} {
+		snapshot := led()
+		snapshot.Locks[0].Verdict = verdict
+		text := exposition(t, map[string]collector.Source{"default": fixed(snapshot)})
+
+		var got []string
+		for _, match := range sample.FindAllStringSubmatch(text, -1) {
+			got = append(got, match[1]+match[2])
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", verdict, got, want)
+		}
+	}
+}
+
 func TestMetricsOfAnUnheldLock(t *testing.T) {
 	snapshot := led()
 	snapshot.Locks[0].Verdict = lockwatch.VerdictFree
@@ -123,7 +151,7 @@ func TestUnknownValuesAreAbsent(t *testing.T) {
 func TestMetricsOfAHolderWhoseDetailsAreInvisible(t *testing.T) {
 	snapshot := led()
 	snapshot.Locks[0].Activity = lockwatch.Activity{}
-	snapshot.Locks[0].Term = &lockwatch.Term{Start: eventTime(), Holder: lockwatch.Holder{PID: 4711}}
+	snapshot.Locks[0].Term.Holder = lockwatch.Holder{PID: 4711}
 	golden.Require(t, "invisible.golden", exposition(t, map[string]collector.Source{"default": fixed(snapshot)}))
 }
 

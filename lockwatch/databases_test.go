@@ -147,3 +147,23 @@ func TestHolderIsForeignIfNoPatternMatches(t *testing.T) {
 		}
 	}
 }
+
+func TestLocksWithOneKeyJudgeTheirHolderSeparately(t *testing.T) {
+	db := pgtest.Database(t)
+	exec(t, connectAs(t, db.DSN, "&application_name=api"), takeLock)
+	expecting := func(name string, patterns ...string) lockwatch.Lock {
+		return lockwatch.Lock{
+			Name: name, Key: lockkey.BackgroundLeader(), Databases: []string{db.Name}, ExpectedApplicationNames: patterns,
+		}
+	}
+
+	w, _ := watchLocks(t, db.Server, pollInterval, 1,
+		expecting("matches", "api"), expecting("differs", "shop"), expecting("takes-any"))
+	s := await(t, w, "held", func(s lockwatch.Snapshot) bool { return exclusive(s, "matches", db.Name) })
+
+	for name, foreign := range map[string]bool{"matches": false, "differs": true, "takes-any": false} {
+		if l, _ := state(s, name, db.Name); l.Holder().Foreign != foreign {
+			t.Errorf("%s: foreign %v, want %v", name, l.Holder().Foreign, foreign)
+		}
+	}
+}
