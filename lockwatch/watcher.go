@@ -33,6 +33,7 @@ func New(cfg Config) (*Watcher, error) {
 
 	w := &Watcher{
 		cfg: cfg, locks: newLockTracker(cfg), budget: newBudget(cfg),
+		configs:     configCaller{logger: cfg.Logger},
 		transitions: transitionLog{logger: cfg.Logger, reason: "not polled"},
 	}
 	w.snapshot.Store(&Snapshot{
