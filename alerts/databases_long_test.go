@@ -36,9 +36,15 @@ func lostLeaders(interval int) []story {
 		{name: "two databases of one target", world: watching(shop, accounts), must: page},
 		{name: "two targets", world: watching(shop, elsewhere), must: page},
 		{name: "all databases", world: watching(ledDuring("", "postgres"), shop, accounts), must: page},
-		{name: "one of two servers is down", world: watching(shop, down), must: page},
-		{name: "the same with an old exporter", world: watching(oldShop, oldDown), must: page},
-		{name: "no leader after a failover", world: watching(shop, demoted, ledDuring("", "accounts")), must: page},
+		{name: "one of two servers is down", world: watching(shop, down), must: page, once: []string{targetDown}},
+		{
+			name: "the same with an old exporter", world: watching(oldShop, oldDown), must: page,
+			once: []string{targetDown},
+		},
+		{
+			name: "no leader after a failover", world: watching(shop, demoted, ledDuring("", "accounts")), must: page,
+			once: []string{onStandby},
+		},
 		{name: "one of two exporters restarts", world: twice, must: page},
 		{name: "a scrape fails", world: failing, must: page},
 		{name: "a rollout in the other database", world: watching(replaced("shop", 8*minute), accounts), must: page},
@@ -48,7 +54,8 @@ func lostLeaders(interval int) []story {
 		},
 		{
 			name: "the leader returns", world: watching(shop, ledDuring("", "accounts", span{0, begins}, span{600, forever})),
-			must: map[string]span{alert: {page[alert][0], 600}}, over: 12 * minute,
+			must: map[string]span{alert: {page[alert][0], 600}}, once: []string{gap},
+			ended: map[string]int{alert: 12 * minute},
 		},
 	}
 }
@@ -83,19 +90,25 @@ func healthyDatabases() []story {
 	}
 	return []story{
 		{name: "psql held the key once", world: watching(shop, visited)},
-		{name: "six tenants restart in turn", world: watching(tenants...)},
+		{name: "six tenants restart in turn", world: watching(tenants...), once: []string{gap}},
 		{name: "never had a leader", world: watching(shop, ledDuring("", "postgres"), ledDuring("other", "accounts"))},
 		{name: "dropped", world: watching(shop, dropped)},
 		{name: "dropped from all databases", world: watching(shop, unlisted)},
-		{name: "a standby", world: watching(shop, demoted)},
-		{name: "an old primary", world: watching(shop, old, promoted)},
-		{name: "an old primary that is down", world: watching(shop, down, promoted)},
+		{name: "a standby", world: watching(shop, demoted), once: []string{onStandby}},
+		{
+			name: "an old primary", world: watching(shop, old, promoted),
+			once: []string{gap}, may: []string{onStandby},
+		},
+		{
+			name: "an old primary that is down", world: watching(shop, down, promoted),
+			once: []string{gap, targetDown}, may: []string{onStandby},
+		},
 		{name: "a scraped replica leads", world: scraped},
 		{name: "a rollout of scraped replicas", world: rolling},
 		{name: "a rollout", world: watching(shop, replaced("accounts", begins))},
 		{name: "the exporter restarts", world: restarted},
 		{name: "the exporter is replaced", world: moved},
-		{name: "one of two exporters cannot connect", world: halfBlind},
+		{name: "one of two exporters cannot connect", world: halfBlind, once: []string{targetDown}},
 	}
 }
 
@@ -111,7 +124,7 @@ func TestLongEachDatabaseThatHasLostItsLeaderPages(t *testing.T) {
 					stories = append(stories, s)
 				}
 			}
-			ruler{evaluation: 15, only: pages}.tell(t, 15*minute, stories)
+			ruler{evaluation: 15, only: allAlerts(t)}.tell(t, 15*minute, stories)
 		})
 	}
 }

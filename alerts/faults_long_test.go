@@ -192,7 +192,7 @@ func TestLongPagesComeInTimeWithEveryRelease(t *testing.T) {
 	t.Parallel()
 	for interval, limit := range map[int]int{15: 165, 60: 270} {
 		var stories []story
-		add := func(name string, w world, alert string, more int) {
+		add := func(name string, w world, alert string, more int, tickets ...string) {
 			for _, w.replicasAre = range []release{current, gaugeOnly, unscraped} {
 				for _, w.exporterIs = range []release{current, gaugeOnly, unscraped} {
 					if w.replicasAre == unscraped && (alert != missing || w.exporterIs == unscraped) ||
@@ -203,6 +203,7 @@ func TestLongPagesComeInTimeWithEveryRelease(t *testing.T) {
 					w.scrape = interval
 					stories = append(stories, story{
 						name: fmt.Sprint(name, w.replicasAre, w.exporterIs), world: w, must: lasts(alert, limit+more),
+						may: tickets,
 					})
 				}
 			}
@@ -222,12 +223,20 @@ func TestLongPagesComeInTimeWithEveryRelease(t *testing.T) {
 		for now := begins; now < hour*minute; now += 2 * minute {
 			restless.replicas[0].terms = append(restless.replicas[0].terms, span{now, now + 2*minute})
 		}
-		add("two beside a changing holder", restless, multiple, 0)
+		add("two beside a changing holder", restless, multiple, 0, flapping)
 		add("phantom", withoutLock(), phantom, 15)
 		gone.noMarkers = true
 		gone.replicas = gone.replicas[:1]
 		add("no markers", gone, missing, 45)
 		ruler{evaluation: 15, only: pages}.tell(t, 16*minute, stories)
+
+		// No false ticket joins the page. It would be slow to evaluate the tickets as often as the pages.
+		for _, s := range stories {
+			for alert, during := range s.must {
+				s.must[alert] = span{during[0] + 2*minute, forever}
+			}
+		}
+		ruler{evaluation: minute, only: allAlerts(t)}.tell(t, 16*minute, stories)
 	}
 }
 
@@ -240,7 +249,7 @@ func TestLongRareReadingsPageOnlyWithoutALeader(t *testing.T) {
 			s.scrape, s.replicasAre = interval, unscraped
 			s.readings = func(now int) bool { return now < minute || now%131 < 23 }
 		}
-		ruler{evaluation: 30, only: pages}.tell(t, 40*minute, []story{healthy, free})
+		ruler{evaluation: 30, only: allAlerts(t)}.tell(t, 40*minute, []story{healthy, free})
 	})
 }
 
@@ -269,6 +278,7 @@ func crashing(name string, after int, backOff bool, end int) world {
 }
 
 // The page comes within ten minutes, including the group_wait of Alertmanager. It lasts, and is the only one.
+// The gaps and the flapping are real. No other ticket joins it, although a scrape often finds a leader.
 func TestLongCrashingLeadersPageOnce(t *testing.T) {
 	atEachInterval(t, func(t *testing.T, interval int) {
 		const end = 30 * minute
@@ -280,12 +290,15 @@ func TestLongCrashingLeadersPageOnce(t *testing.T) {
 						name := fmt.Sprint(round, after, backOff, are, interval)
 						w := crashing(name, after, backOff, end)
 						w.scrape, w.replicasAre, w.exporterIs = interval, are[0], are[1]
-						stories = append(stories, story{name: name, world: w, must: lasts(missing, 570)})
+						stories = append(stories, story{
+							name: name, world: w, must: lasts(missing, 570), may: []string{gap, flapping},
+							ended: map[string]int{exporterDown: end},
+						})
 					}
 				}
 			}
 		}
-		ruler{evaluation: max(15, interval), only: pages}.tell(t, end, stories)
+		ruler{evaluation: max(15, interval), only: allAlerts(t)}.tell(t, end, stories)
 	})
 }
 

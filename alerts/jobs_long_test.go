@@ -78,6 +78,9 @@ func TestLongEachWitnessOfAJobOpensOneTicket(t *testing.T) {
 			for witnesses, want := range map[string]ticket{"replicas": s.replicas, "exporter": s.exporter, "both": s.both} {
 				told := s.heardFrom(witnesses, s.name, end)
 				told.scrape = interval
+				if s.crashes && witnesses == "both" { // each crash changes the leader
+					told.once = []string{flapping}
+				}
 				if during := (span{want.from * minute, forever}); want.alert != "" {
 					if want.to > 0 {
 						during[1], told.over = want.to*minute, (want.to+10)*minute
@@ -89,8 +92,7 @@ func TestLongEachWitnessOfAJobOpensOneTicket(t *testing.T) {
 		}
 		t.Run(fmt.Sprint(interval, "s"), func(t *testing.T) {
 			t.Parallel()
-			const only = "BackgroundLoopFailing BackgroundLoopOverdue BackgroundLoopStalled"
-			ruler{evaluation: 2 * minute, only: only}.tell(t, end, stories)
+			ruler{evaluation: 2 * minute, only: allAlerts(t)}.tell(t, end, stories)
 		})
 	}
 }

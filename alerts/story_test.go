@@ -42,6 +42,16 @@ type ruler struct {
 	stateless  bool          // without recording rules, and as if the ruler did not see ALERTS
 }
 
+// allAlerts is the value of ruler.only that leaves out just the recording rules. A story of a lasting fault needs at
+// least these, or it would miss a false ticket beside the right alert.
+func allAlerts(t *testing.T) (names string) {
+	t.Helper()
+	for _, rule := range shippedRules(t) {
+		names += rule.Alert
+	}
+	return names
+}
+
 // checks compare the alerts with the series story_must and story_may. They run after the other rules.
 const checks = `
 groups:
@@ -145,15 +155,20 @@ func (r ruler) testCase(t *testing.T, end int, stories []story) string {
 		for _, alert := range slices.Concat(s.once, s.may) {
 			all.set("story_may"+labels(alert), 0, 1)
 		}
+		firing := fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name)
+		if s.exporterIs == unscraped { // the ticket that says so is right, but no part of the fault
+			all.set("story_may"+labels(exporterDown), 0, 1)
+			firing = fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing",alertname!=%q}`, s.name, exporterDown)
+		}
 		if s.over > 0 {
-			expectNothing(s.over, fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name))
+			expectNothing(s.over, firing)
 		}
 		for alert, at := range s.ended {
 			expectNothing(at, "story:firing"+labels(alert))
 		}
 		if s.opens > 0 {
 			expectNothing(end, fmt.Sprintf("sum(count_over_time((%[1]s unless %[1]s offset %[2]ds)[%[3]ds:%[2]ds])) > %[4]d",
-				fmt.Sprintf(`ALERTS{deployment=%q,alertstate="firing"}`, s.name), r.evaluation, end, s.opens))
+				firing, r.evaluation, end, s.opens))
 		}
 		for alert, during := range s.must {
 			if during[0]+r.evaluation > min(end, during[1]) {

@@ -41,6 +41,6 @@ func TestLongSumOnOnePortPagesAsOnTwo(t *testing.T) {
 				stories = append(stories, s)
 			}
 		}
-		ruler{evaluation: 15, only: pages}.tell(t, 12*minute, stories)
+		ruler{evaluation: 15, only: allAlerts(t)}.tell(t, 12*minute, stories)
 	})
 }

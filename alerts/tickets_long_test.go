@@ -47,7 +47,7 @@ func TestLongLastingFaultOfAJobKeepsItsTicket(t *testing.T) {
 			if test.first != "" {
 				s.may, s.opens = []string{test.first}, 2
 			}
-			ruler{evaluation: 2 * minute, only: loopStalled}.tell(t, end, []story{s})
+			ruler{evaluation: 2 * minute, only: allAlerts(t)}.tell(t, end, []story{s})
 		})
 	}
 }
@@ -77,6 +77,6 @@ func TestLongJobThatNoLeaderHasHadOpensATicketAfterAnHour(t *testing.T) {
 		failed.name, failed.failedScrapes = "a scrape fails, "+witnesses, span{79*minute + 1, 80*minute + 1}
 		stories = append(append(stories, healthy...), stays, long, failed)
 	}
-	ruler{evaluation: 2 * minute, only: loopStalled}.tell(t, end, stories)
+	ruler{evaluation: 2 * minute, only: allAlerts(t)}.tell(t, end, stories)
 	ruler{evaluation: 2 * minute, release: "a23ae78"}.tell(t, end, silent)
 }

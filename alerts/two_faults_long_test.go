@@ -26,7 +26,7 @@ func (r ruler) tellAtBothIntervals(t *testing.T, end int, stories func(wait int)
 func TestLongNoDatabaseHidesAnother(t *testing.T) {
 	t.Parallel()
 	const second = 10 * minute
-	ruler{evaluation: 15, only: pages}.tellAtBothIntervals(t, 22*minute, func(wait int) []story {
+	ruler{evaluation: 15, only: allAlerts(t)}.tellAtBothIntervals(t, 22*minute, func(wait int) []story {
 		first, later := span{begins + wait, forever}, span{second + wait, forever}
 		preview, shop := ledDuring("", "preview", span{0, begins}), ledDuring("", "shop", span{0, second})
 		recovers := ledDuring("", "shop", span{0, begins}, span{second, forever})
@@ -38,7 +38,7 @@ func TestLongNoDatabaseHidesAnother(t *testing.T) {
 				must: map[string]span{missing + "preview": first, missing + "shop": later, missing: later},
 			},
 			{
-				name: "all fail, and one recovers", world: watching(preview, recovers),
+				name: "all fail, and one recovers", world: watching(preview, recovers), once: []string{gap},
 				must: map[string]span{
 					missing + "preview": first, missing + "shop": {first[0], second}, missing: {first[0], second},
 				},
