@@ -92,6 +92,7 @@ func TestPackagedExporterOnDebian(t *testing.T) {
 	}
 	m.testSandbox(t)
 	m.testMistake(t)
+	m.testLatePassword(t)
 	m.testTakenPort(t)
 	m.testUpgrade(t)
 	m.testRemoval(t)
@@ -124,16 +125,34 @@ func (m machine) testSandbox(t *testing.T) {
 
 const configuration = "/etc/leader-exporter/leader-exporter.yml"
 
-// Without a connection string, the log says what is wrong, and systemd does not start the exporter again and again.
+// Without a connection string, each start fails, and the log says what is wrong. A stop ends the attempts.
 func (m machine) testMistake(t *testing.T) {
 	m.run(t, "sed -i.good /dsn:/d "+configuration)
 	m.run(t, "! systemctl restart leader-exporter") // it tells the administrator at once
-	m.run(t, "systemctl is-failed leader-exporter")
+
+	// Both also return while systemd waits for its next attempt. A timeout has the exit code 124.
+	m.run(t, "timeout 60 systemctl start leader-exporter && exit 1; test $? -ne 124")
+	m.run(t, "timeout 120 dpkg --install /packages/*.deb")
+
+	m.run(t, "systemctl stop leader-exporter; systemctl is-active leader-exporter | grep -xE 'inactive|failed'")
 	log := m.run(t, "journalctl --unit=leader-exporter --output=cat")
 	if !regexp.MustCompile(configuration + `:\d+: targets\[0\]: dsn or dsn_file is missing`).MatchString(log) {
 		t.Errorf("the log does not say what is wrong:\n%s", log)
 	}
+
+	m.run(t, "systemctl reset-failed") // so many quick starts would reach systemd's rate limit
 	m.run(t, "mv "+configuration+".good "+configuration+"; systemctl restart leader-exporter")
+}
+
+// After a reboot, an agent may write the password later than the exporter starts.
+func (m machine) testLatePassword(t *testing.T) {
+	m.run(t, `sed -i.good '/^    dsn:/ a\    password_file: /run/password' `+configuration)
+	m.run(t, "! systemctl restart leader-exporter")
+
+	m.run(t, "echo secret >/run/password; chmod a+r /run/password")
+	wait(t, "the exporter starts by itself", m.shows("/metrics", `leader_lock_up\{target="local"\} 1`))
+
+	m.run(t, "mv "+configuration+".good "+configuration)
 }
 
 // If something else uses the port, the exporter starts as soon as it is free.

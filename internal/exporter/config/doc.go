@@ -2,9 +2,7 @@
 //
 // # Input
 //
-// The package accepts files from Windows editors, and strips quotes and whitespace around a variable or a connection
-// string. In a password, it keeps both and warns about them. From a password file, it strips only one trailing newline.
-// Configuration files and certificates are limited to 8 MiB, secret files to 1 MiB, and connection strings to 64 KiB.
+// The package accepts files from Windows editors. docs/configuration.md has the rules for quotes, sizes and role=.
 //
 // # Connection strings
 //
@@ -16,9 +14,6 @@
 //     newer than the exporter.
 //
 // A connection string that could lead to the wrong database is an error too.
-//
-// The exporter switches to the role in role= only if that role has pg_read_all_stats and the login role does not.
-// Behind a pooler, it never switches.
 //
 // Connections that trust the same root certificates share one copy of them, so a large CA bundle needs little memory.
 // The file is still read for each connection.
