@@ -111,10 +111,11 @@ func (b *testbed) requireDescriptions(t *testing.T, sc scenario) {
 		}
 
 		t.Logf("description of %s %q, want %q", want.alert, first, want.description)
-		_, timedOut, err := b.Query(t.Context(), "max_over_time(scrape_duration_seconds[20s]) >= 1")
+		_, timedOut, err := b.Query(t.Context(),
+			fmt.Sprintf("max_over_time(scrape_duration_seconds{deployment=%q}[20s]) >= 1", sc.name))
 		must(t, err)
 		if !timedOut {
-			t.Fatal("no scrape has timed out that would explain it")
+			t.Fatal("no scrape of this deployment has timed out that would explain it")
 		}
 
 		b.await(t, "Prometheus corrects the description", func() (bool, string) {
