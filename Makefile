@@ -48,7 +48,7 @@ test: test-setup ## Run the quick tests of the main module
 	@$(TIMED) $(GO) $(TEST) -p 3 -parallel 3 -shuffle=on ./...
 
 .PHONY: test-strict
-test-strict: ## Run the race detector, go vet, the check of the manifests and the quick tests in dev
+test-strict: ## Run the race detector, the check of the manifests and the quick tests in dev
 	@dev/tools/setup.sh $(STRICT_NEEDS)
 	+@$(TIMED) $(MAKE) -j 2 $(STRICT_PARTS)
 

@@ -10,9 +10,9 @@ STRICT_NEEDS = $(TEST_NEEDS) cc git chromium
 HA_NEEDS = postgresql pgbouncer patroni etcd haproxy prometheus
 PYTHON_NEEDS = psycopg prometheus_client gunicorn flake8 mypy
 # The tests of deploy/exporters run the same exporters as the benchmarks.
-LONG_NEEDS = npm micromamba $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS) $(PYTHON_NEEDS)
+LONG_NEEDS = npm micromamba victoria-metrics $(HA_NEEDS) $(BENCH_NEEDS) $(PACKAGE_NEEDS) $(PYTHON_NEEDS)
 
-# test-vet and the linter run go vet. On a busy machine, a package can need more than Go's default of ten minutes.
+# The linter runs go vet. On a busy machine, a package can need more than Go's default of ten minutes.
 TEST = test -vet=off -count=1 -timeout 40m
 # The race detector needs cgo, but the programs that tests build do not.
 RACE = -race -exec 'env CGO_ENABLED=0'
@@ -53,7 +53,7 @@ test-long-setup:
 	@$(TIMED) $(MAKE) setup
 
 # Two of these run at a time. More would not be faster on two processors, and would make tests miss their time limits.
-STRICT_PARTS = test-unit test-manifests test-vet test-dev
+STRICT_PARTS = test-unit test-manifests test-dev
 
 # The tests of "make test" and "make test-strict", but each only once.
 .PHONY: test-quick
@@ -63,6 +63,11 @@ test-quick:
 # Each of these takes one processor, so the other stays free for the part in front of it.
 COMPUTING = test-stories test-simulated test-rules-3 test-fleet test-mutants
 $(COMPUTING:%=%-behind): export GOMAXPROCS = 1
+
+# Collecting garbage less often saves promtool a third of its time, and the compiler a tenth. The programs under test
+# inherit the setting, so it is only for parts that measure no memory.
+COMPILING = bin/golangci-lint test-plugin test-release test-packages test-compat test-bench
+$(COMPUTING) $(COMPILING): export GOGC = 400
 
 .PHONY: test-faults-and-rules all-faults
 test-faults-and-rules:
@@ -77,8 +82,10 @@ all-faults:
 test-builds:
 	+@$(call together,test-plugin all-versions all-packing all-comparing)
 
+# test-oldest covers the oldest PostgreSQL.
 all-versions:
-	+@$(call in_order,test-matrix test-oldest)
+	@$(MAKE) test-matrix PG_MAJORS=$(PG_NEWEST)
+	@$(MAKE) test-oldest
 
 all-packing:
 	+@$(call in_order,test-release test-packages)
@@ -86,23 +93,23 @@ all-packing:
 all-comparing:
 	+@$(call in_order,test-compat test-bench)
 
-.PHONY: test-programs test-alerts test-stress
+.PHONY: test-programs test-alerts all-scenarios test-stress
 test-programs:
 	+@$(call together,test-programs-root test-programs-dev test-fleet-behind,3)
 
 test-alerts:
-	+@$(call together,test-pages test-episodes test-rules-3-behind,3)
+	+@$(call together,all-scenarios test-rules-3-behind)
+
+# Side by side, these would make each other's checks and scrapes time out.
+all-scenarios:
+	+@$(call in_order,test-pages test-episodes)
 
 test-stress:
 	+@$(call together,test-load test-simulated-behind)
 
 # --- The parts ---
 
-.PHONY: test-vet test-manifests test-unit test-queries test-dev
-test-vet:
-	@$(TIMED) $(GO) vet ./...
-	@dev/tools/timed.sh "$@ in dev" $(GO) -C dev vet $(DEV_QUICK)
-
+.PHONY: test-manifests test-unit test-queries test-dev
 # The Go tests check the other generated files.
 test-manifests:
 	@$(TIMED) dev/tools/manifests.sh check
@@ -128,10 +135,11 @@ test-faults: ## Inject faults on a real PostgreSQL and print the measured times 
 	@CGO_ENABLED=1 $(TIMED) $(GO) -C leader $(LONG) $(RACE) -parallel 3 -shuffle=on -run '^Test(Fault|Cost)'
 
 test-chaos:
-	@CGO_ENABLED=1 LEADER_CHAOS_SECONDS=27 $(TIMED) $(GO) -C leader $(LONG) $(RACE) -run '^TestChaosReal$$'
+	@CGO_ENABLED=1 LEADER_CHAOS_SECONDS=27 LEADER_CHAOS_SEED=$(SEED) $(TIMED) \
+		$(GO) -C leader $(LONG) $(RACE) -run '^TestChaosReal$$'
 
 test-simulated:
-	@LEADER_CHAOS_HOURS=60 $(TIMED) $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
+	@LEADER_CHAOS_HOURS=60 LEADER_CHAOS_SEED=$(SEED) $(TIMED) $(GO) -C leader $(LONG) -run '^TestChaosSimulated$$'
 
 # The leader of three replicas is killed every five seconds.
 test-soak:
@@ -163,12 +171,13 @@ test-stories:
 # The engine is in a separate module, because it needs about 100 others.
 PROMETHEUS_3 = dev/tools/prometheus3
 
+# The test of the model evaluates no rule.
 test-rules-3: ## Run the tests of the alert rules on the engine of Prometheus 3
 	@dev/tools/setup.sh go
-	@$(GO) -C $(PROMETHEUS_3) test -vet=off -c -o $(CURDIR)/bin/prometheus3.test .
+	@dev/tools/timed.sh "$@ build" $(GO) -C $(PROMETHEUS_3) test -vet=off -c -o $(CURDIR)/bin/prometheus3.test .
 	@cd $(PROMETHEUS_3) && ../timed.sh "$@ tests" $(CURDIR)/bin/prometheus3.test
 	@LEADER_EXPORTER_PROMETHEUS_3=$(CURDIR)/bin/prometheus3.test dev/tools/timed.sh "$@ stories" \
-		$(GO) $(LONG) -run '^TestLong' ./alerts
+		$(GO) $(LONG) -run '^TestLong' -skip '^TestLongModel' ./alerts
 
 .PHONY: test-programs-root test-programs-dev test-pages test-episodes test-load test-fleet
 # The long tests that no other part has. They run the demo, the exporter and the examples.
@@ -204,7 +213,9 @@ test-fleet:
 
 .PHONY: test-matrix test-oldest
 # The oldest supported version of PostgreSQL, and the newest.
-PG_MAJORS ?= 14 18
+PG_OLDEST = 14
+PG_NEWEST = 18
+PG_MAJORS ?= $(PG_OLDEST) $(PG_NEWEST)
 # Packages whose tests depend on that version. LEADER_EXPORTER_PG_MAJOR makes pgtest check it.
 MATRIX_PACKAGES = ./collector ./internal/testing/pgserver/... ./leader/... ./lockwatch ./schedule
 # To include the long tests: make test-matrix MATRIX_FLAGS='-tags long'
@@ -225,11 +236,11 @@ test-matrix: ## Run the PostgreSQL tests on the oldest and the newest version
 # The oldest versions with which a service can use the libraries, through replace. docs/support.md names them.
 OLDEST = github.com/jackc/pgx/v5@v5.12.0 github.com/prometheus/client_golang@v1.23.2
 
-test-oldest: ## Test the libraries with the oldest pgx and client_golang that they support
+test-oldest: ## Test the libraries with the oldest pgx, client_golang and PostgreSQL that they support
 	@mkdir -p .cache && cp go.mod .cache/oldest.mod && cp go.sum .cache/oldest.sum
 	@$(GO) mod edit $(foreach m,$(OLDEST),-replace=$(firstword $(subst @, ,$m))=$m) .cache/oldest.mod
-	@$(TIMED) $(GO) $(TEST) -modfile=.cache/oldest.mod -mod=mod -parallel 4 \
-		./background ./leader/... ./loop ./schedule ./worker
+	@$(TIMED) $(MAKE) test-matrix PG_MAJORS=$(PG_OLDEST) MATRIX_FLAGS='-modfile=.cache/oldest.mod -mod=mod' \
+		MATRIX_PACKAGES='$(MATRIX_PACKAGES) ./background ./loop ./worker'
 
 .PHONY: test-bench test-release test-compat
 # Builds the benchmarks, but runs none. To try them all briefly: make bench BENCH_FLAGS=-smoke

@@ -64,7 +64,7 @@ jobs:
             bin
       - if: startsWith(matrix.target, 'test-')
         run: make setup
-      - run: make ${{ matrix.target }}
+      - run: make ${{ matrix.target }} SEED="$(.ci/seed)"
 
   readme:
     runs-on: ubuntu-24.04
