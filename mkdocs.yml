@@ -58,3 +58,4 @@ nav:
       - history-file.md
       - alert-reference.md
       - alert-limits.md
+      - upgrade-older.md

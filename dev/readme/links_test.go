@@ -169,6 +169,9 @@ func TestLinksOfReleasesWork(t *testing.T) {
 		"configuration.md#the-exporters-file", "gauge.md", "handover.md", "high-availability.md",
 		"install.md#container-image", "install.md#kubernetes", "kubernetes.md#flux", "kubernetes.md#names",
 		"leader.md", "loops.md", "metrics.md", "schedule-reference.md", "schedule.md",
+		"performance.md", "upgrade.md#if-you-come-from-880da74", "upgrade.md#if-you-come-from-release-1",
+		"upgrade.md#if-you-come-from-release-5", "upgrade-older.md#if-you-come-from-release-1",
+		"upgrade-older.md#if-you-come-from-release-5",
 	} {
 		document, fragment, _ := strings.Cut("docs/"+link, "#")
 		if text, exists := texts[document]; !exists || fragment != "" && !anchors(text)[fragment] {

@@ -12,7 +12,7 @@ import (
 
 const (
 	releasesPage = "docs/support.md"
-	upgradePage  = "docs/upgrade.md"
+	upgradePage  = "docs/upgrade-older.md"
 )
 
 // releases returns the commit or the tag of each release in the table of releases, beginning with release 1.
