@@ -20,7 +20,7 @@ theme:
 
 markdown_extensions: [tables, fenced_code, toc, pymdownx.highlight, pymdownx.superfences]
 
-# The alerts link to the runbooks, and CONTRIBUTING.md to the decisions and the maintainers' guides.
+# alerts.md lists the runbooks, and adr/README.md the decisions.
 nav:
   - Overview: README.md
   - Start:
@@ -59,3 +59,10 @@ nav:
       - alert-reference.md
       - alert-limits.md
       - upgrade-older.md
+      - performance.md
+  - Maintain:
+      - maintainers/README.md
+      - maintainers/tests.md
+      - maintainers/benchmarks.md
+      - maintainers/rules.md
+      - adr/README.md

@@ -29,7 +29,7 @@ type bench struct {
 	template *pgserver.Template
 	rows     []row // of the current part
 
-	separateRun string // the line below each table on the page; empty if all parts run
+	separateRun bool // whether only some parts run
 }
 
 // run runs the parts and reports each one as soon as it ends.
@@ -70,30 +70,24 @@ func (b *bench) run(ctx context.Context, wanted []part) (err error) {
 	return nil
 }
 
-// reportMachine prints the paragraph about the machine. Only a run of all parts replaces it on the page, where it also
-// describes the tables of the other parts.
+// reportMachine prints the paragraph about the machine. Only a run of all parts replaces it on the page.
 func (b *bench) reportMachine(about string) error {
 	fmt.Fprintln(b.output, about)
-	if b.page == "" || b.separateRun != "" {
+	if b.page == "" || b.separateRun {
 		return nil
 	}
 
 	return replaceSection(b.page, "machine", about)
 }
 
-// reportTable prints the table of the current part, and replaces it on the page.
+// reportTable prints the table of the current part, and replaces it on the page that has it.
 func (b *bench) reportTable(name string) error {
 	fmt.Fprintln(b.output, table(b.rows))
 	if b.page == "" {
 		return nil
 	}
 
-	section := table(forManual(b.rows))
-	if b.separateRun != "" {
-		section += "\n" + b.separateRun
-	}
-
-	return replaceSection(b.page, name, section)
+	return updatePages(b.page, name, table(forManual(b.rows)))
 }
 
 // buildExporters builds the exporter of the checkout, and that of the earlier release.

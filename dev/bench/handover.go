@@ -39,7 +39,7 @@ type pair interface {
 	close()
 }
 
-// handovers contains the samples by fault, in check intervals.
+// handovers contains the samples by fault, in seconds.
 type handovers struct {
 	mu                 sync.Mutex
 	demoted, succeeded samplesByName
@@ -79,7 +79,7 @@ func measureHandover(ctx context.Context, b *bench) error {
 	}
 	for _, fault := range []string{cleanStop, crash, partition} {
 		err := b.add(row{
-			what: "Until the next leader, after a " + fault, unit: "check intervals", ours: ourTimes.succeeded[fault],
+			what: "Until the next leader, after a " + fault, unit: "s", ours: ourTimes.succeeded[fault],
 			alternative: "client-go", theirs: theirTimes.succeeded[fault],
 		})
 		if err != nil {
@@ -87,7 +87,7 @@ func measureHandover(ctx context.Context, b *bench) error {
 		}
 	}
 	return b.add(row{
-		what: "Until the old leader stops leading, after a " + partition, unit: "check intervals",
+		what: "Until the old leader stops leading, after a " + partition, unit: "s",
 		ours: ourTimes.demoted[partition], alternative: "client-go", theirs: theirTimes.demoted[partition],
 	})
 }
@@ -123,7 +123,7 @@ func (h *handovers) measure(ctx context.Context, fault string, wait time.Duratio
 func (h *handovers) note(into samplesByName, fault string, begin time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	into.add(fault, float64(time.Since(begin))/float64(checkInterval))
+	into.add(fault, time.Since(begin).Seconds())
 }
 
 // electors is a pair of [leader.Elector]. The first one connects through a proxy.

@@ -13,11 +13,8 @@ import (
 // storedJobs is the number of jobs in each database that has any.
 const storedJobs = 20
 
-// measureJobs measures what it costs that the exporter reads the jobs and publishes their metrics.
-func measureJobs(ctx context.Context, b *bench) error {
-	if err := b.cpuWithJobs(ctx); err != nil {
-		return err
-	}
+// memoryWithJobs measures the memory of an exporter that has many targets, their jobs and a full history.
+func (b *bench) memoryWithJobs(ctx context.Context) error {
 	bed, err := b.bedWithJobs(ctx, storedJobs)
 	if err != nil {
 		return err
@@ -49,8 +46,8 @@ func (b *bench) bedWithJobs(ctx context.Context, jobs int) (*testbed, error) {
 	return bed, err
 }
 
-// cpuWithJobs compares the exporter with that of the release, with jobs and without. All run at the same time.
-func (b *bench) cpuWithJobs(ctx context.Context) error {
+// measureJobs compares the exporter with that of the release, with jobs and without. All run at the same time.
+func measureJobs(ctx context.Context, b *bench) error {
 	beds := make(map[watcher]*testbed)
 	defer func() {
 		for bed := range maps.Values(beds) {

@@ -50,10 +50,9 @@ func (b *bench) machine(ctx context.Context) (string, error) {
 		packageVersion(ctx, "prometheus-postgres-exporter"), moduleVersion("k8s.io/client-go")), nil
 }
 
-// dateAndCPUs returns the line that stands below a table from a separate run.
+// dateAndCPUs returns the cells that follow the name of a part in the table of dates and machines.
 func dateAndCPUs() string {
-	return fmt.Sprintf("Measured on %s, on %d CPUs (%s).\n", time.Now().UTC().Format(time.DateOnly), runtime.NumCPU(),
-		cpuModel())
+	return fmt.Sprintf("%s | %d CPUs (%s)", time.Now().UTC().Format(time.DateOnly), runtime.NumCPU(), cpuModel())
 }
 
 func cpuModel() string {

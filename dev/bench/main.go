@@ -101,7 +101,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	short := flags.Bool("smoke", false, "run every part as briefly as possible, to check that it works")
 	only := flags.String("parts", "",
 		"comma-separated `list` of parts to run: "+strings.Join(names(), ", ")+" (default all)")
-	update := flags.String("update", "", "also replace the tables of these parts in this `file`")
+	update := flags.String("update", "",
+		"also replace the tables of these parts in this `file`, and in "+maintainersPage+" beside it")
 	release := flags.String("release", "", "compare with this `commit` (default "+releaseCommit+")")
 	baselineDSN := flags.String("baseline", "",
 		"only run SELECT 1 every second on the server at this `DSN`; used internally")
@@ -125,10 +126,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	klog.LogToStderr(false) // used by client-go
 	klog.SetOutput(io.Discard)
-	b := &bench{plan: fullPlan(), progress: stderr, output: stdout, page: *update}
-	if *only != "" {
-		b.separateRun = dateAndCPUs()
-	}
+	b := &bench{plan: fullPlan(), progress: stderr, output: stdout, page: *update, separateRun: *only != ""}
 	if *short {
 		b.plan = smokePlan()
 	}

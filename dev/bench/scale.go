@@ -31,6 +31,7 @@ func measureScale(ctx context.Context, b *bench) error {
 	servers := fmt.Sprintf(", %d servers", b.plan.targets)
 	return cmp.Or(
 		b.add(row{what: "Peak memory" + servers, unit: "MiB", ours: got.peak, maxValue: 100}),
+		b.memoryWithJobs(ctx),
 		b.add(row{what: "CPU time of the exporter per minute" + servers, unit: "ms", ours: got.exporter}),
 		b.add(row{what: "A scrape" + servers, unit: "ms", ours: got.scrape}),
 	)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 )
@@ -152,19 +151,4 @@ func forManual(rows []row) (kept []row) {
 		kept = append(kept, row{what: r.what, unit: r.unit, ours: r.ours, alternative: r.alternative, theirs: r.theirs})
 	}
 	return kept
-}
-
-// replaceSection replaces the text between the two markers with this name in the file.
-func replaceSection(file, name, section string) error {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	start, end := "<!-- begin "+name+": written by make bench -->", "<!-- end "+name+" -->"
-	before, rest, ok := strings.Cut(string(text), start)
-	_, after, ended := strings.Cut(rest, end)
-	if !ok || !ended {
-		return fmt.Errorf("%s does not contain the lines %q and %q", file, start, end)
-	}
-	return os.WriteFile(file, []byte(before+start+"\n"+section+end+after), 0o644)
 }

@@ -2,10 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
-	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -99,65 +96,12 @@ func TestPageHasNoTargetAndNoComparisonWithARelease(t *testing.T) {
 	}
 }
 
-// The paragraph about the machine describes the last run of all parts. A run of some parts must not change it.
-func TestSeparateRunIsDatedBelowItsTable(t *testing.T) {
-	page := func(machine, scale string) string {
-		return "<!-- begin machine: written by make bench -->\n" + machine + "<!-- end machine -->\n" +
-			"<!-- begin scale: written by make bench -->\n" + scale + "<!-- end scale -->\n"
-	}
-	rows := []row{{what: "poll", ours: samples{2}}}
-
-	for separateRun, want := range map[string]string{
-		"":                  page("new machine\n", table(rows)),
-		"Measured today.\n": page("old machine\n", table(rows)+"\nMeasured today.\n"),
-	} {
-		file := filepath.Join(t.TempDir(), "performance.md")
-		if err := os.WriteFile(file, []byte(page("old machine\n", "old table\n\nMeasured earlier.\n")), 0o600); err != nil {
-			t.Fatal(err)
-		}
-
-		b := &bench{output: io.Discard, page: file, rows: rows, separateRun: separateRun}
-		if err := errors.Join(b.reportMachine("new machine\n"), b.reportTable("scale")); err != nil {
-			t.Fatal(err)
-		}
-
-		if got, _ := os.ReadFile(file); string(got) != want {
-			t.Errorf("%s\nwant\n%s", got, want)
-		}
-	}
-}
-
 func TestAddRejectsRowsWithoutSamples(t *testing.T) {
 	b := &bench{progress: t.Output()}
 	for _, r := range []row{{what: "a"}, {what: "a", ours: samples{1}, alternative: "b"}} {
 		if err := b.add(r); err == nil {
 			t.Errorf("%+v was accepted", r)
 		}
-	}
-}
-
-func TestEachPartReplacesOnlyItsOwnSectionOfThePage(t *testing.T) {
-	page, err := os.ReadFile("../../docs/performance.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "performance.md")
-	if err := os.WriteFile(file, page, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	sections := append(names(), "machine")
-	for _, name := range append(sections, sections...) {
-		if err := replaceSection(file, name, "REPLACED\n"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, _ := os.ReadFile(file)
-	if text := string(got); strings.Count(text, "REPLACED") != len(sections) || strings.Contains(text, "| result |") ||
-		strings.Count(text, "\n## ") != strings.Count(string(page), "\n## ") {
-		t.Errorf("the page is\n%s", got)
-	}
-	if err := replaceSection(file, "unknown", ""); err == nil || !strings.Contains(err.Error(), file) {
-		t.Errorf("a section without markers: %v", err)
 	}
 }
 
