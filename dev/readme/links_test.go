@@ -166,9 +166,9 @@ func TestLinksOfReleasesWork(t *testing.T) {
 	texts := documents(t)
 	for _, link := range []string{
 		"alert-limits.md", "alert-reference.md", "alerts.md", "background.md", "command-line.md#flags",
-		"configuration.md#the-exporters-file", "gauge.md", "handover.md", "high-availability.md",
+		"configuration.md#the-exporters-file", "gauge.md", "high-availability.md",
 		"install.md#container-image", "install.md#kubernetes", "kubernetes.md#flux", "kubernetes.md#names",
-		"leader.md", "loops.md", "metrics.md", "schedule-reference.md", "schedule.md",
+		"leader.md", "loops.md", "metrics.md", "schedule.md",
 		"performance.md", "upgrade.md#if-you-come-from-880da74", "upgrade.md#if-you-come-from-release-1",
 		"upgrade.md#if-you-come-from-release-5", "upgrade-older.md#if-you-come-from-release-1",
 		"upgrade-older.md#if-you-come-from-release-5",
