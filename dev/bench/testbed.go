@@ -23,7 +23,7 @@ import (
 const (
 	ours          = "leader-exporter"
 	sqlExporter   = "sql_exporter"
-	releaseCommit = "a642dead"
+	releaseCommit = "3b4ecfdf"
 	releasePrefix = "release "
 	released      = releasePrefix + releaseCommit
 )

@@ -74,7 +74,7 @@ func deployment() testCase {
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
 		"today":    "../../../deploy/prometheus/background-leader.rules.yaml",
-		"a642dead": "../../compat/testdata/releases/a642dead/rules.yaml",
+		"3b4ecfdf": "../../compat/testdata/releases/3b4ecfdf/rules.yaml",
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())
