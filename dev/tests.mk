@@ -145,11 +145,11 @@ test-simulated:
 test-soak:
 	@LEADER_SOAK_SECONDS=120 $(TIMED) $(GO) -C cmd/plexsphere-demo $(LONG) -v -run '^TestSoak'
 
-# The long tests of these packages start few processes.
+# The long tests of these packages mostly wait. That of VictoriaMetrics waits for three minutes.
 WAITING = ./background ./cmd/leader-exporter ./lockwatch ./schedule
 
 test-waiting:
-	@$(TIMED) $(GO) $(LONG) -p 1 -run '^TestLong' $(WAITING)
+	@$(TIMED) $(GO) $(LONG) -p 2 -run '^TestLong' $(WAITING)
 
 # Each round takes up to a minute. Without a SEED, each run injects other faults.
 ROUNDS ?= 3
