@@ -70,7 +70,7 @@ func boundsTests() map[string][]boundsTest {
 }
 
 // R8, R9, R10, R20, R21, R23, R24, R37, R44: Processes on a real server keep each limit of the table in
-// docs/leader.md. docs/performance.md shows the figures that this test prints.
+// docs/leader.md. docs/maintainers/benchmarks.md shows the figures that this test prints.
 func TestFaultBounds(t *testing.T) {
 	tests, n := boundsTests(), 0
 	for _, row := range readPromises(t) {

@@ -68,7 +68,7 @@ func TestCompatWithEachRelease(t *testing.T) {
 func checkLists(t *testing.T, release, today string) {
 	for _, list := range []string{"metrics.txt", "alerts.txt", "files.txt"} {
 		offered := lines(read(t, today, list))
-		if list == "alerts.txt" { // docs/upgrade.md says what replaces these
+		if list == "alerts.txt" { // docs/upgrade-older.md says what replaces these
 			offered = append(offered, "BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed")
 			offered = append(offered, matches(`- record: (\S+)`, read(t, root, "deploy/prometheus/deprecated.rules.yaml"))...)
 		}
