@@ -65,7 +65,7 @@ func describeLink(f *facts) []finding {
 
 	switch works := f.linkWorks(); {
 	case works && isTested:
-		return found(ok, neither, "Prometheus reaches Alertmanager. If your pager does not get %s within three minutes, "+
+		return found(ok, neither, "Prometheus reaches Alertmanager. If your pager does not get %s within two minutes, "+
 			"read Alertmanager's log. Then remove that rule.", testAlert)
 	case works:
 		return found(ok, neither, "Prometheus reaches Alertmanager. To test your pager too, "+load)
