@@ -47,10 +47,10 @@ scrape_configs:
       - {targets: ["$ONE", "`+freeAddress(t)+`"], labels: {deployment: wrong-port}}`))
 
 	rig.Start(t, exec.Command("victoria-metrics",
-		"-httpListenAddr="+m["STORE"], "-storageDataPath="+t.TempDir(), "-promscrape.config="+jobs))
+		"-httpListenAddr="+m["STORE"], "-storageDataPath="+t.TempDir(), "-promscrape.config="+jobs)).IsForeign = true
 	rig.Start(t, exec.Command("vmalert", strings.Fields(m.expand(`-httpListenAddr=$VMALERT -notifier.url=http://$MANAGER
 		-datasource.url=http://$STORE -remoteWrite.url=http://$STORE
-		-rule=../../deploy/prometheus/background-leader.rules.yaml`))...))
+		-rule=../../deploy/prometheus/background-leader.rules.yaml`))...)).IsForeign = true
 
 	// The takeover comes first, so its false page would be due no later than the real one.
 	for _, r := range []*servedReplica{old, last} {

@@ -31,7 +31,7 @@ func testWorkersOnOnePort(t *testing.T) {
 		source := regexp.MustCompile(`(?m)^   `).ReplaceAllString(manual.Block(t, "python", text), "") // it is in a list
 		must(t, os.WriteFile(filepath.Join(cmd.Dir, name), []byte(source), 0o600))
 	}
-	rig.Start(t, cmd)
+	rig.Start(t, cmd).IsForeign = true
 	s.monitor(t, "none", address)
 
 	query := strings.NewReplacer("prod", "reports", "5m", "10s").Replace(manual.Block(t, "promql", "avg_over_time(plex"))

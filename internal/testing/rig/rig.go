@@ -40,6 +40,9 @@ type Process struct {
 	Log     *syncbuf.Buffer // stdout and stderr; printed if the test fails
 	Stop    func()          // sends SIGTERM, and fails the test unless the program exits with 0
 
+	// IsForeign marks the server of another project. It may stop slowly or badly without failing the test.
+	IsForeign bool
+
 	ended <-chan struct{}
 }
 
@@ -56,7 +59,7 @@ func Start(tb testing.TB, cmd *exec.Cmd) *Process {
 	p.Stop = sync.OnceFunc(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
-		if err := process.Stop(ctx, syscall.SIGTERM); err != nil || process.Err() != nil {
+		if err := process.Stop(ctx, syscall.SIGTERM); !p.IsForeign && (err != nil || process.Err() != nil) {
 			tb.Errorf("%v: %v, %v", cmd, err, process.Err())
 		}
 	})
@@ -117,6 +120,7 @@ func ServeReady(tb testing.TB, cmd *exec.Cmd) *Process {
 	cmd.Args = append(cmd.Args, "--web.listen-address="+address)
 	p := Start(tb, cmd)
 	p.Address = address
+	p.IsForeign = true
 	client := &http.Client{Timeout: patience}
 	pgtest.Eventually(tb, patience, "the program is ready", func() (bool, string) {
 		p.requireRunning(tb)
@@ -169,6 +173,8 @@ func Tool(tb testing.TB, name string, args ...string) (string, error) {
 	}
 	slots <- struct{}{}
 	defer func() { <-slots }()
-	out, err := exec.CommandContext(tb.Context(), name, args...).CombinedOutput()
+	cmd := exec.CommandContext(tb.Context(), name, args...)
+	cmd.Env = append(cmd.Environ(), "GOGC=400") // saves promtool a third of its time
+	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
