@@ -21,8 +21,8 @@ func (f *facts) readPrometheus(ctx context.Context) error {
 	f.readTargets(ctx)
 	f.readSettings(ctx)
 	f.rulesErr = f.readRules(ctx)
-	f.otherAlertsErr = f.readOtherRules(ctx)
 
+	f.newTerms, _ = f.query(ctx, "ceil(increase(leader_lock_terms_total"+past+"))")
 	f.unsent, _ = f.query(ctx, "increase("+sendErrors+"[3m]) > 0")
 	f.undelivered, _ = f.query(ctx, failedLast)
 	f.frozen, _ = f.query(ctx, f.frozenClocks())
@@ -54,7 +54,6 @@ func (f *facts) readSeries(ctx context.Context) error {
 		{&f.holders, "leader_lock_holder_info"},
 		{&f.shared, "leader_lock_holders > 0 and leader_lock_held == 0"},
 		{&f.blocked, "leader_lock_held == 1 and leader_lock_led == 0"},
-		{&f.newTerms, "ceil(increase(leader_lock_terms_total" + past + "))"},
 	} {
 		*q.result, err = f.query(ctx, q.expression)
 		if err != nil {
@@ -115,9 +114,9 @@ func (f *facts) readRules(ctx context.Context) error {
 	return nil
 }
 
-// readOtherRules asks for all rules, but only if ours leave out a lock.
-func (f *facts) readOtherRules(ctx context.Context) error {
-	if len(f.leaderLocks(f.watched)) == len(f.watched) {
+// readOtherRules asks for all rules, but only if ours leave out each lock of an election.
+func (f *facts) readOtherRules(ctx context.Context, elections []*election) error {
+	if every(elections, func(e *election) bool { return len(e.witnesses()) > 0 || len(e.own(f.watched)) == 0 }) {
 		return nil
 	}
 

@@ -50,9 +50,6 @@ func checkValues(f *facts, e *election) (findings []finding) {
 		case anyShares(f.pushed, s.labels, "job", "instance"):
 			findings = append(findings, found(fail, noLeader, "The job %s comes from a Pushgateway, which repeats a dead "+
 				"leader's gauge. Scrape the replicas themselves.", s.label("job"))...)
-		case s.label("__type__") != "":
-			findings = append(findings, found(fail, both, "The feature type-and-unit-labels breaks the rules. Add "+
-				`{action: labeldrop, regex: "__(type|unit)__"} to the metric_relabel_configs of replicas and exporter.`)...)
 		case anyShares(e.own(f.frozen), s.labels, "job", "instance"):
 			const text = "A cache or relay repeats old metrics of %s. Scrape the replica itself."
 			if s.value() >= 1 {

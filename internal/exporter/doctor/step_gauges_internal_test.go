@@ -20,7 +20,6 @@ func gaugeRows() []row {
 		}},
 		{"NaN", "yes no 1", "api-3 is NaN", func(s *setup) { s.replica(api3, 0, model.SampleValue(math.NaN())) }},
 		{"Pushgateway", "no yes 1", "Pushgateway", func(s *setup) { s.pushed = s.series(api1, 1) }},
-		{"type labels", "no no 1", "type-and-unit-labels", func(s *setup) { s.replica(api3+`__type__="gauge"`, 0, 0) }},
 		{"cached leader", "no yes 1", "cache.*api-1", func(s *setup) { s.frozen = s.series(api1, 1) }},
 		{"cached standby", "yes yes 0", "note replicas A cache", func(s *setup) { s.frozen = s.series(api2, 1) }},
 		{"shared job with an exporter", "yes yes 0", "", func(s *setup) { s.replica(api3+`election="mail"`, 1, 1) }},

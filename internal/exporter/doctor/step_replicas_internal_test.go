@@ -39,6 +39,10 @@ func targetRows() []row {
 			s.planned = s.series(prod, 1)
 			s.staysDown(api3)
 		}},
+		{"replica of a silenced deployment", "no no 1", "fail replicas .*api-3", func(s *setup) {
+			s.silence("active", prod)
+			s.staysDown(api3)
+		}},
 		{"new target", "yes yes 0", "", func(s *setup) { s.target(api3, v1.HealthUnknown) }},
 		{"other job is down", "yes ? 0", "cache-1.*Pass --replicas", func(s *setup) { s.staysDown(other) }},
 		{"other deployment is down", "yes yes 0", "", func(s *setup) { s.staysDown(api3 + `deployment="test"`) }},

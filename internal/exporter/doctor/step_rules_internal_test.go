@@ -23,6 +23,10 @@ func ruleRows() []row {
 		{"unknown other rules", "yes yes 0", "", func(s *setup) { s.otherAlertsErr = errRefused }},
 		{"failed reload", "yes yes 0", "reload of Prometheus", func(s *setup) { s.runtime.ReloadConfigSuccess = false }},
 		{"unknown reload", "yes yes 0", "", func(s *setup) { s.runtime = v1.RuntimeinfoResult{} }},
+		{"type labels", "no no 1", "type-and-unit-labels", func(s *setup) { s.replica(api3+`__type__="gauge"`, 0, 0) }},
+		{"former type labels of the exporter", "no no 1", "delete the old series", func(s *setup) {
+			s.pastExporters = append(s.pastExporters, s.series(exporter+`__type__="gauge"`, 1, 1)...)
+		}},
 		{"no rules", "no no 1", "no rule .*Missing or", func(s *setup) { s.rules = nil }},
 		{"one rule", "yes no 1", "no rule .*Multiple", func(s *setup) { s.rules = s.rules[:1] }},
 		{"rule misses a replica", "yes no 1", "No rule selects all", func(s *setup) {
