@@ -117,14 +117,14 @@ func TestPageStaysShortWithManyJobs(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: pgtest.LogStatements()})
 	execIn(t, &pgtest.DB{Name: "postgres", Server: server}, shownJobsSQL+`;
 		INSERT INTO plexsphere_schedule (election, name, spec, zone, next_due)
-		SELECT '1886156915/1', '<b>' || n, '@daily', 'UTC', '2200-01-01Z' FROM generate_series(1, 1000) AS n`)
+		SELECT '1886156915/1', '<u>' || n, '@daily', 'UTC', '2200-01-01Z' FROM generate_series(1, 1000) AS n`)
 	t.Setenv("LEADER_EXPORTER_DSN", server.DSN("postgres"))
 	e := startExporter(t, "--poll.interval=1s")
 	e.awaitBody(t, "/", "Jobs: 1 failing, 1 paused, 1001 ok")
-	for _, want := range []string{"And 953 more", "invoices", "&lt;b&gt;1"} {
+	for _, want := range []string{"And 953 more", "invoices", "&lt;u&gt;1"} {
 		e.awaitBody(t, "/", want)
 	}
-	e.requirePageWithout(t, "<b>1")
+	e.requirePageWithout(t, "<u>1")
 	if _, all := e.shownJobs(t, ""); len(all) != 1004 {
 		t.Errorf("the API has %d jobs, want 1004", len(all))
 	}
