@@ -60,31 +60,27 @@ func TestEachFactGivesItsFinding(t *testing.T) {
 	t.Parallel()
 	rules := shippedRules(t)
 
+	var printed strings.Builder
 	for _, r := range allRows() {
+		got, lines := r.run(t, rules)
+		printed.WriteString(lines)
+
 		t.Run(r.name, func(t *testing.T) {
 			if r.says == "" {
 				r.says = `^(ok .*\n)+link`
 			}
 
-			got, lines := r.run(t, rules)
 			if got != r.want || !regexp.MustCompile(r.says).MatchString(lines) || strings.Contains(lines, "s3cret") {
 				t.Errorf("want %q and %q, but got %q:\n%s", r.want, r.says, got, lines)
 			}
 		})
 	}
+
+	t.Run("each finding has a row", func(t *testing.T) { requireEachText(t, printed.String()) })
 }
 
-// Some row must print each text of several words in the files of the steps.
-func TestEachFindingHasARow(t *testing.T) {
-	t.Parallel()
-	rules := shippedRules(t)
-
-	var printed strings.Builder
-	for _, r := range allRows() {
-		_, lines := r.run(t, rules)
-		printed.WriteString(lines)
-	}
-
+// requireEachText requires that the rows have printed each text of several words in the files of the steps.
+func requireEachText(t *testing.T, printed string) {
 	names, _ := filepath.Glob("step_*.go")
 	names = filter(names, func(name string) bool { return !strings.HasSuffix(name, "_test.go") })
 	if len(names) == 0 {
@@ -105,7 +101,7 @@ func TestEachFindingHasARow(t *testing.T) {
 			}
 
 			for _, part := range verb.Split(unquote(text.Value), -1) {
-				if !strings.Contains(printed.String(), part) {
+				if !strings.Contains(printed, part) {
 					t.Errorf("%s: no row prints %q", name, part)
 				}
 			}
