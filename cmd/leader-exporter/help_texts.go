@@ -28,6 +28,7 @@ The leader is the replica that holds a PostgreSQL advisory lock.
 
 To set up alerts, run these commands in order: locks, check, serve, rules and
 doctor. Each has its own --help. Without a command, leader-exporter runs serve.
+To detect two leaders, each replica must also publish a gauge: see doctor.
 
 Without --config.file, the first of these environment variables that is set
 selects the database:
@@ -68,7 +69,8 @@ replica leads, 2 if several sessions share the lock, and 3 after an error.` + na
 	checkExample = exportDSN + exportKey + "leader-exporter check"
 
 	locksDetails = `Run this while your service has a leader. Below the list, the command prints the
-settings with which check and serve watch a lock.` + namingTheDatabase
+settings with which check and serve watch a lock. To tell the replicas apart,
+give each its own application_name in its connection string.` + namingTheDatabase
 	locksExample = exportDSN + "leader-exporter locks"
 
 	watchDetails = `The command polls the database, and needs no running exporter.` + namingTheDatabase + namingTheLock

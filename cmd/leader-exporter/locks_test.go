@@ -174,7 +174,7 @@ func TestLocksListsEachHolderInAllDatabases(t *testing.T) {
 	if !strings.Contains(table, "The key 42 is watched, but not in database "+other.Name+".\n") {
 		t.Errorf("want the database to add:\n%s", table)
 	}
-	if !regexp.MustCompile(`(?s)With none, a leader that hangs.*CHECK_INTERVAL=none`).MatchString(table) {
+	if !regexp.MustCompile(`(?s)none, a hung leader.*CHECK_INTERVAL=none`).MatchString(table) {
 		t.Errorf("want a warning above the lines that people paste:\n%s", table)
 	}
 	t.Setenv("LEADER_EXPORTER_KEY", "8")

@@ -102,8 +102,8 @@ func printSettings(w io.Writer, locks []locklist.Lock) {
 	}
 
 	fmt.Fprint(w, "\nIf your leader keeps its lock between runs, watch it with these variables, or with this line in a "+
-		"target\nof the configuration file. With none, a leader that hangs still counts as leading. If yours sends a\n"+
-		"statement regularly on the connection that has the lock, put in that interval instead, such as 10s.\n")
+		"target\nof the configuration file. With the check interval none, a hung leader still counts as leading.\n"+
+		"If yours regularly sends a statement on the connection with the lock, use that interval, such as 10s.\n")
 
 	keys := byKey(locks)
 	for _, same := range keys[:min(len(keys), maxSettings)] {

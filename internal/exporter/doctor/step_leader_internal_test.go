@@ -13,7 +13,7 @@ func leaderRows() []row {
 			s.Deployment = "prod"
 		}},
 		{"mistyped deployment", "no no 1", `Known deployments: .*"prod"`, func(s *setup) { s.Deployment = "prdo" }},
-		{"holder without a name", "yes yes 0", "ok leader .*without a name", func(s *setup) { s.holders = nil }},
+		{"holder without a name", "yes yes 0", "ok leader .*without an app", func(s *setup) { s.holders = nil }},
 		{"leader in two jobs", "yes yes 0", "", func(s *setup) { s.replica(api1+`job="again"`, 1, 1) }},
 		{"leader of another election", "yes yes 0", "", func(s *setup) { s.replica(api2+`election="mail"`, 1, 1) }},
 		{"leader of another deployment", "yes yes 0", "", func(s *setup) { s.replica(api3+`deployment="test"`, 1, 1) }},

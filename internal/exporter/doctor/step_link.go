@@ -57,7 +57,7 @@ func checkLink(f *facts) []finding {
 // describeLink says what has shown that alerts arrive, and how to test the rest.
 func describeLink(f *facts) []finding {
 	const (
-		untested = "No alert shows that Prometheus reaches Alertmanager. "
+		untested = "It is still unproven that Prometheus reaches Alertmanager. "
 		load     = "load the rule " + testAlert + " for a few minutes, as in docs/doctor.md."
 	)
 

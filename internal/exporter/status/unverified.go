@@ -21,8 +21,7 @@ func (l Lock) WhyUnverified() string {
 	case lockwatch.MissingRole:
 	}
 
-	return l.Holder.Name() + " is unverified, because the exporter sees neither its statements nor the lock of a " +
-		"term: " + repair
+	return l.Holder.Name() + " is unverified, because the exporter cannot see whether it is active: " + repair
 }
 
 // LacksOnlyDetails reports whether pg_read_all_stats would show more of a holder that is not unverified.
