@@ -64,7 +64,8 @@ func checkRisks(f *facts, end route) (findings []finding) {
 	for _, kind := range f.routing.integrations(end.Receiver) {
 		if all, failed := f.routing.metrics.notifications(kind); failed > 0 {
 			findings = append(findings, found(note, neither, "%d of %d %s attempts have failed since Alertmanager "+
-				"started, including retries. That may be over, or concern another receiver: see Alertmanager's log.", failed, all, kind)...)
+				"started, including retries. That may be over, or concern another receiver: see Alertmanager's log.",
+				failed, all, kind)...)
 		}
 	}
 
