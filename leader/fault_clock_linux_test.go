@@ -80,6 +80,7 @@ func TestFaultClockOfReplicaIsBehind(t *testing.T) {
 		JobInterval: time.Hour,
 	}
 	first, firstLog := startBehind(t, c)
+	awaitTermInLog(t, firstLog)
 	pid := awaitHolder(t, admin)
 	r := newReplica(t, db.Pool(t), longInterval).run(t)
 	awaitVerified(t, admin, pid, 10)
@@ -89,9 +90,18 @@ func TestFaultClockOfReplicaIsBehind(t *testing.T) {
 	second, secondLog := startBehind(t, c)
 	r.stop()
 	<-r.returned
+	awaitTermInLog(t, secondLog)
 	awaitVerified(t, admin, awaitHolder(t, admin), 2)
 	stopBehind(t, second, secondLog)
 	awaitFree(t, admin)
+}
+
+// awaitTermInLog waits until a replica leads. It holds the lock earlier, and sends statements that are not checks.
+func awaitTermInLog(t *testing.T, log *syncbuf.Buffer) {
+	t.Helper()
+	pgtest.Eventually(t, maxWait, "the replica leads", func() (bool, string) {
+		return strings.Contains(log.String(), "background leader lock acquired"), log.String()
+	})
 }
 
 // stopBehind stops the leading replica and checks that its log shows one complete term.

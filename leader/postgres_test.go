@@ -119,6 +119,7 @@ func TestPostgresPoolDoesNotCloseLockConnection(t *testing.T) {
 		c.MaxConnLifetime, c.MaxConnIdleTime, c.HealthCheckPeriod = shortInterval/2, shortInterval/2, shortInterval/8
 	})
 	r := newReplica(t, pool, 5*shortInterval).run(t)
+	awaitLeader(t, r)
 	pid := awaitHolder(t, admin)
 	pgtest.Eventually(t, maxWait, "the pool has closed 5 connections", func() (bool, string) {
 		if err := pool.Ping(t.Context()); err != nil {
