@@ -7,6 +7,7 @@ package pgserver
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,7 @@ type Server struct {
 	folder   string
 	port     int
 	process  *child.Child
+	patience time.Duration // how long Stop waits; 0 means stopTimeout
 }
 
 // Start starts a server on a copy of the template. Stop it with Close.
@@ -143,7 +145,7 @@ func (s *Server) Stop(mode Mode) error {
 	if s.process == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.patience, stopTimeout))
 	defer cancel()
 	return s.process.Stop(ctx, syscall.Signal(mode))
 }

@@ -43,13 +43,14 @@ type Process struct {
 	// IsForeign marks the server of another project. It may stop slowly or badly without failing the test.
 	IsForeign bool
 
-	ended <-chan struct{}
+	ended       <-chan struct{}
+	stopTimeout time.Duration
 }
 
 // Start runs the command until Stop is called or the test ends.
 func Start(tb testing.TB, cmd *exec.Cmd) *Process {
 	tb.Helper()
-	p := &Process{Log: new(syncbuf.Buffer)}
+	p := &Process{Log: new(syncbuf.Buffer), stopTimeout: patience}
 	cmd.Stdout, cmd.Stderr = p.Log, p.Log
 	process, err := child.Start(cmd, syscall.SIGKILL)
 	if err != nil {
@@ -57,7 +58,7 @@ func Start(tb testing.TB, cmd *exec.Cmd) *Process {
 	}
 	p.ended = process.Done()
 	p.Stop = sync.OnceFunc(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), p.stopTimeout)
 		defer cancel()
 		if err := process.Stop(ctx, syscall.SIGTERM); !p.IsForeign && (err != nil || process.Err() != nil) {
 			tb.Errorf("%v: %v, %v", cmd, err, process.Err())
