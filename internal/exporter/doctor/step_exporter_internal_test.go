@@ -34,6 +34,10 @@ func exporterRows() []row {
 	}, from(onlyExporter, []row{
 		{"only exporter is down", "no no 1", "Start the exporter", stop},
 		{"only exporter without its database", "no no 1", "database of target main", cutOff},
+		{"only exporter, for a named election", "yes no 0", "ok exporter", func(s *setup) {
+			s.locks = s.series(appLock+`election="mail"`, 1)
+			s.watched = s.locks
+		}},
 		{"only exporter on a standby", "no no 1", "hot standby", demote},
 		{"only an SQL exporter", "no no 1", "leader_lock_terms_total", sqlExporter},
 	}))

@@ -10,6 +10,7 @@ import (
 func gaugeRows() []row {
 	return slices.Concat([]row{
 		{"two pods as one", "yes no 1", `instance="api-2".*b.api-2`, func(s *setup) { s.replica(api2+`pod="b."`, 0, 0) }},
+		{"dead address of a pod", "yes ? 0", "just starting", func(s *setup) { s.staysDown(api2 + `pod="b."`) }},
 		{"relay", "yes no 1", "honor_labels", func(s *setup) { s.replica(api2+`exported_instance="b"`, 0, 0) }},
 		{"workers", "yes no 1", "livesum", func(s *setup) { s.replica(api2+`pid="7"`, 0, 0) }},
 		{"load balancer", "yes no 1", "api-3 has changed 3 times", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},

@@ -14,6 +14,10 @@ func countRows() []row {
 		{"all replicas", "yes yes 0", "ok replicas 2 replicas", expectsTwo},
 		{"too few replicas", "yes no 1", "2 of 3 replicas .api-1, api-2", func(s *setup) { s.Replicas = 3 }},
 		{"one gauge", "yes ? 0", "Only api-1 publishes", func(s *setup) { s.gauges = s.gauges[:1] }},
+		{"one gauge in two jobs", "yes ? 0", "Only api-1 publishes", func(s *setup) {
+			s.gauges = s.gauges[:1]
+			s.replica(api1+`job="again"`, 1, 1)
+		}},
 		{"one replica", "yes yes 0", "ok replicas 1 replica ", func(s *setup) {
 			s.Replicas = 1
 			s.gauges = s.gauges[:1]

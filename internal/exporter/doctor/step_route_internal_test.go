@@ -33,6 +33,11 @@ func labelRows() []row {
 		{"relabeling of the only entry", "no no 1", "drops", func(s *setup) {
 			s.prometheus("alerting: {alertmanagers: [{alert_relabel_configs: [{action: drop}]}]}")
 		}},
+		{"relabeling of the entry comes last", "yes yes 0", "", func(s *setup) {
+			s.relabel("action: replace, target_label: team, replacement: shop")
+			s.prometheus("alerting: {alertmanagers: [{alert_relabel_configs: [{action: keep, source_labels: [team], " +
+				"regex: shop}]}]}")
+		}},
 		{"relabeling of one entry", "? ? 0", "their own alert_relabel_configs", func(s *setup) {
 			s.prometheus("alerting: {alertmanagers: [{}, {alert_relabel_configs: [{action: drop}]}]}")
 		}},
@@ -56,6 +61,10 @@ func mutingRows() []row {
 			s.silence("active", prod)
 		}},
 		{"silence of one alert", "yes no 1", "silence", func(s *setup) { s.silence("active", `alertname=~".*Multiple"`) }},
+		{"silence of an external label", "no no 1", "silence", func(s *setup) {
+			s.prometheus("global: {external_labels: {datname: app}}") // the page has this label, but empty
+			s.silence("active", `datname="app"`)
+		}},
 		{"unknown silences", "? ? 0", "goes to pager.*\n.*refused", func(s *setup) { s.routing.silencesErr = errRefused }},
 		{"expired silence", "yes yes 0", "", func(s *setup) { s.silence("expired", prod) }},
 		{"future silence", "yes yes 0", "", func(s *setup) { s.silence("pending", prod) }},

@@ -48,6 +48,9 @@ func ruleRows() []row {
 		{"rules for faster scrapes", "no no 1", "need 5s", func(s *setup) { s.rules[1].window = 10 * time.Second }},
 	}, from(otherLock, []row{
 		{"lock without a rule", "no no 1", "No rule covers the lock import", asShipped},
+		{"rule for a similar lock", "no no 1", "No rule covers the lock import", func(s *setup) {
+			s.otherAlerts = []string{`leader_lock_term_age_seconds{lock="import-daily"} > 300`}
+		}},
 		{"lock with unknown rules", "no no 0", "refused", func(s *setup) { s.otherAlertsErr = errRefused }},
 		{"lock with its own rule", "no no 0", "your own rules", func(s *setup) {
 			s.otherAlerts = []string{`leader_lock_term_age_seconds{lock="import"} > 300`}
