@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 )
 
@@ -11,12 +12,17 @@ func gaugeRows() []row {
 	return slices.Concat([]row{
 		{"two pods as one", "yes no 1", `instance="api-2".*b.api-2`, func(s *setup) { s.replica(api2+`pod="b."`, 0, 0) }},
 		{"dead address of a pod", "yes ? 0", "just starting", func(s *setup) { s.staysDown(api2 + `pod="b."`) }},
+		{"new address of a pod", "yes yes 0", "", func(s *setup) { s.target(api2+`pod="b."`, v1.HealthUnknown) }},
 		{"relay", "yes no 1", "honor_labels", func(s *setup) { s.replica(api2+`exported_instance="b"`, 0, 0) }},
 		{"workers", "yes no 1", "livesum", func(s *setup) { s.replica(api2+`pid="7"`, 0, 0) }},
 		{"load balancer", "yes no 1", "api-3 has changed 3 times", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
 		{"short term", "yes yes 0", "", func(s *setup) { s.replica(api3, 0, 1, 0) }},
 		{"changes with the leader", "yes yes 0", "", func(s *setup) {
 			s.newTerms = s.series(appLock, 1)
+			s.replica(api3, 1, 0, 1, 0)
+		}},
+		{"changes with another leader", "yes no 1", "api-3 has changed", func(s *setup) {
+			s.newTerms = append(s.newTerms, s.series(appLock+`election="mail"`, 1)...)
 			s.replica(api3, 1, 0, 1, 0)
 		}},
 		{"NaN", "yes no 1", "api-3 is NaN", func(s *setup) { s.replica(api3, 0, model.SampleValue(math.NaN())) }},

@@ -98,6 +98,10 @@ func refusalRows() []row {
 			answers("127.0.0.1:9093", 404, "")(s)
 		}},
 		{"proxy for posts", "yes yes 0", "note route .*404.*A proxy", answers("proxy:9093", 404, "")},
+		{"proxy on this machine", "yes yes 0", "note route .*404.*A proxy", func(s *setup) {
+			s.routing.server.Address.Host = "localhost:9093"
+			answers("127.0.0.1:8080", 404, "")(s)
+		}},
 		{"proxy with a login", "yes yes 0", "note route .*401", answers("manager-1:9093", 401, `Basic realm="staff"`)},
 	}, from(answers("manager-1:9093", 401, "Basic"), []row{
 		{"missing login", "no no 1", "status 401", asShipped},

@@ -47,6 +47,17 @@ func targetRows() []row {
 			s.silence("active", prod)
 			s.staysDown(api3)
 		}},
+		{"silenced replicas are gone, but their lock is watched", "no no 1", "fail replicas .*0 of 2", func(s *setup) {
+			s.Replicas = 2
+			s.gauges = nil
+			age(s.pastGauges[0].samples, 5*time.Minute)
+			s.silence("active", prod)
+		}},
+		{"replica is down in the exporter's job", "yes no 1", "cannot scrape api-3", func(s *setup) {
+			s.pastExporters[0].labels["job"] = "api"
+			s.exporters[0].labels["job"] = "api"
+			s.staysDown(api3)
+		}},
 		{"new target", "yes yes 0", "", func(s *setup) { s.target(api3, v1.HealthUnknown) }},
 		{"other job is down", "yes ? 0", "cache-1.*Pass --replicas", func(s *setup) { s.staysDown(other) }},
 		{"other deployment is down", "yes yes 0", "", func(s *setup) { s.staysDown(api3 + `deployment="test"`) }},
