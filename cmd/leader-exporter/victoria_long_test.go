@@ -63,7 +63,7 @@ scrape_configs:
 
 	flags := m.expand("--prometheus.url=http://$STORE --rules.elsewhere --deployment=")
 	awaitDoctor(t, flags+"wrong-port", 1, "fail +replicas +Prometheus cannot scrape.*no leader: not checked")
-	awaitDoctor(t, flags+"two --replicas=2", 0, "The sum is 2.*ok +replicas")
+	awaitDoctor(t, flags+"two --replicas=2", 0, "The gauges add up to 2.*ok +replicas")
 
 	const pendingOrFiring = `/api/v1/query?query=ALERTS{severity="critical"}`
 	active, err := get(t.Context(), "http://"+m["STORE"]+pendingOrFiring)

@@ -65,7 +65,7 @@ func TestLongTourShowsBothPages(t *testing.T) {
 	}
 	pgtest.Eventually(t, patience, "doctor shows the sum of the third step", func() (bool, string) {
 		out, _ := rig.Tool(t, "sh", "-c", doctor) // it fails once the page fires
-		return strings.Contains(out, "The sum is 2 ") && strings.Contains(out, "two leaders: yes"), out
+		return strings.Contains(out, "The gauges add up to 2 ") && strings.Contains(out, "two leaders: yes"), out
 	})
 
 	if diff := cmp.Diff(wholeStory, d.story(t)); diff != "" {

@@ -9,7 +9,7 @@ import (
 func leaderRows() []row {
 	return slices.Concat([]row{
 		{"healthy", "yes yes 0", "", asShipped},
-		{"named deployment", "yes yes 0", `ok leader The sum is 1 \(api-1\). The lock is held by first`, func(s *setup) {
+		{"named deployment", "yes yes 0", `ok leader .* 1 \(api-1\). The lock is held by first`, func(s *setup) {
 			s.Deployment = "prod"
 		}},
 		{"mistyped deployment", "no no 1", `Known deployments: .*"prod"`, func(s *setup) { s.Deployment = "prdo" }},
@@ -17,8 +17,8 @@ func leaderRows() []row {
 		{"leader in two jobs", "yes yes 0", "", func(s *setup) { s.replica(api1+`job="again"`, 1, 1) }},
 		{"leader of another election", "yes yes 0", "", func(s *setup) { s.replica(api2+`election="mail"`, 1, 1) }},
 		{"leader of another deployment", "yes yes 0", "", func(s *setup) { s.replica(api3+`deployment="test"`, 1, 1) }},
-		{"second leader", "yes yes 0", "not checked leader The sum is 2", func(s *setup) { s.replica(api3, 1, 1) }},
-		{"no claim", "yes yes 0", "not checked leader The sum is 0", func(s *setup) {
+		{"second leader", "yes yes 0", "not checked leader .*add up to 2", func(s *setup) { s.replica(api3, 1, 1) }},
+		{"no claim", "yes yes 0", "not checked leader The gauges add up to 0", func(s *setup) {
 			s.pastGauges[0].samples[1].Value = 0
 		}},
 		{"free lock", "yes yes 0", "not checked leader .*free in database app", func(s *setup) {
