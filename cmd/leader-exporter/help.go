@@ -46,8 +46,8 @@ func addHelp(root *cobra.Command) {
 
 // commandHelps returns the help of each command below the root.
 func commandHelps() map[string]commandHelp {
-	const pastLocks = "The exporter's history `file`. With databases: [\"*\"] in --config.file, it shows which " +
-		"databases have had a leader."
+	const pastLocks = "The exporter's history `file`. Only needed with databases: [\"*\"] in --config.file, to see " +
+		"which databases have had a leader."
 
 	check := globalFlags{"config.file": "", "poll.timeout": "", "history.path": pastLocks}
 	locks := globalFlags{"config.file": "", "poll.timeout": ""}

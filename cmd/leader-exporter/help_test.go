@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/schedule"
@@ -75,6 +76,14 @@ func requireExample(t *testing.T, path, example, want string) {
 	out, err := exec.Command("sh", "-e", "-c", example+"\nfind . -type f -exec cat {} +").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), want) {
 		t.Errorf("%s\n%v, or no %q in\n%s", example, err, want, out)
+	}
+}
+
+// The long tests send the manual's rule to a pager.
+func TestHelpOfDoctorHasTheTestAlertOfTheManual(t *testing.T) {
+	rule := manual.Block(t, "yaml", "alert: BackgroundLeaderTest")
+	if help := strings.ReplaceAll(helpOf(t, "doctor"), "\n  ", "\n"); !strings.Contains(help, rule) {
+		t.Errorf("want\n%s\nin\n%s", rule, help)
 	}
 }
 

@@ -70,7 +70,12 @@ replica leads, 2 if several sessions share the lock, and 3 after an error.` + na
 
 	locksDetails = `Run this while your service has a leader. Below the list, the command prints the
 settings with which check and serve watch a lock. To tell the replicas apart,
-give each its own application_name in its connection string.` + namingTheDatabase
+give each its own application_name in its connection string.
+
+KIND is "library" for an election of the Go library, and "other" for a lock that
+your own code takes. HEARTBEAT AGE is the time since the holder's last
+statement. If it returns to 0 every few seconds, that period is your check
+interval. If it only grows, keep the interval none.` + namingTheDatabase
 	locksExample = exportDSN + "leader-exporter locks"
 
 	watchDetails = `The command polls the database, and needs no running exporter.` + namingTheDatabase + namingTheLock
@@ -85,6 +90,10 @@ Prometheus. Give the scrape jobs of the exporter and of your replicas the same
 deployment label. In Alertmanager, route severity="critical" to your pager. Then
 check the result with "leader-exporter doctor".
 
+If Prometheus already scrapes your replicas' gauge without that label, the old
+series will look like a deployment that has vanished, and page you. So first
+silence alertname="BackgroundLeaderMissing", deployment="" for seven hours.
+
 The command needs no database. A key in LEADER_EXPORTER_KEY needs no flag here.`
 	rulesExample = "leader-exporter rules > background-leader.rules.yaml"
 
@@ -94,7 +103,21 @@ It only reads, and needs no database. To detect multiple leaders, each replica
 must publish the gauge plexsphere_background_leader: 1 if it leads, otherwise 0.
 
 The exit code is 1 if the setup has a mistake or a paging alert is firing, and 3
-after an error. An answer can be "no" or "not checked" even with exit code 0.`
+after an error. An answer can be "no" or "not checked" even with exit code 0.
+
+Only a firing alert proves the way from Prometheus to your pager. So load this
+rule file into Prometheus for a few minutes, and run the command again:
+
+  groups:
+    - name: background-leader-test
+      interval: 15s
+      rules:
+        - alert: BackgroundLeaderTest
+          expr: vector(1)
+          labels: {severity: critical, deployment: made-up-for-a-test}
+          annotations:
+            summary: This is a test alert.
+            description: A test of leader-exporter. Remove its rule to end it.`
 	doctorExample = "leader-exporter doctor --prometheus.url=http://localhost:9090"
 )
 

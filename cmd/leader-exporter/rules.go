@@ -39,9 +39,9 @@ func declareRules(flags *pflag.FlagSet, r *alerts.Params) {
 		"The HTTP or HTTPS `URL` of the folder with the runbooks. Default: this project's runbooks.")
 	flags.StringVar((*string)(&r.Format), "format", "", "prometheus for a rule file, prometheusrule for the Prometheus "+
 		"Operator, or grafana for a provisioning file of Grafana's own alerting. Default: prometheus.")
-	flags.StringToStringVar(&r.ResourceLabels, "resource-label", nil, "Label of the PrometheusRule, as `name=value`. The "+
-		"Prometheus Operator selects rules by this label. You can repeat the flag. "+
-		"Default: release=kube-prometheus-stack.")
+	flags.StringToStringVar(&r.ResourceLabels, "resource-label", nil,
+		"With --format=prometheusrule, a label of that resource, as `name=value`. The Prometheus Operator selects rules "+
+			"by this label. You can repeat the flag. Default: release=kube-prometheus-stack.")
 	flags.Lookup("resource-label").DefValue = "" // hides "(default [])" in the help
 	flags.StringVar(&r.DataSourceUID, "datasource-uid", "",
 		"UID of the Prometheus data source in Grafana. --format=grafana needs it.")

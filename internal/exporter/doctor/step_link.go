@@ -58,7 +58,7 @@ func checkLink(f *facts) []finding {
 func describeLink(f *facts) []finding {
 	const (
 		untested = "It is still unproven that Prometheus reaches Alertmanager. "
-		load     = "load the rule " + testAlert + " for a few minutes, as in docs/doctor.md."
+		load     = "load the rule " + testAlert + ` for a few minutes: see "doctor --help" or docs/doctor.md.`
 	)
 
 	isTested := slices.ContainsFunc(f.link.rules, func(r rule) bool { return r.Name == testAlert })
