@@ -74,8 +74,8 @@ give each its own application_name in its connection string.
 
 KIND is "library" for an election of the Go library, and "other" for a lock that
 your own code takes. HEARTBEAT AGE is the time since the holder's last
-statement. If it returns to 0 every few seconds, that period is your check
-interval. If it only grows, keep the interval none.` + namingTheDatabase
+statement. Run the command several times: if that age returns to 0 regularly,
+that period is your check interval. If it only grows, keep the interval none.` + namingTheDatabase
 	locksExample = exportDSN + "leader-exporter locks"
 
 	watchDetails = `The command polls the database, and needs no running exporter.` + namingTheDatabase + namingTheLock
@@ -92,7 +92,8 @@ check the result with "leader-exporter doctor".
 
 If Prometheus already scrapes your replicas' gauge without that label, the old
 series will look like a deployment that has vanished, and page you. So first
-silence alertname="BackgroundLeaderMissing", deployment="" for seven hours.
+silence alertname="BackgroundLeaderMissing", deployment="" for seven hours. Keep
+that silence, and pass --deployment to doctor, so that it skips the old series.
 
 The command needs no database. A key in LEADER_EXPORTER_KEY needs no flag here.`
 	rulesExample = "leader-exporter rules > background-leader.rules.yaml"
