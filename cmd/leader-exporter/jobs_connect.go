@@ -19,6 +19,11 @@ import (
 
 // findTables connects to the database of the jobs. If the first one has no tables, it tries that of the leader.
 func (c *jobsCommand) findTables(ctx context.Context, file config.Config) error {
+	// psql takes a connection string for a database. The server would repeat its password, in an error and in the log.
+	if strings.Contains(c.datname, "://") || strings.Contains(c.datname, "password=") {
+		return errors.New("--datname: want the name of a database: put a connection string into LEADER_EXPORTER_DSN")
+	}
+
 	target, err := c.chooseTarget(file.Targets)
 	if err != nil {
 		return err

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
 func TestErrorsHideTheSecretsOfTheCommandLine(t *testing.T) {
@@ -47,6 +50,22 @@ func TestErrorsHideTheSecretsOfTheCommandLine(t *testing.T) {
 
 	requireErrorWithoutSecret(t, "check", "-ps3cret")
 	requireErrorWithoutSecret(t, "check", "--password", "s3cret")
+}
+
+// PostgreSQL cuts a name to 63 bytes, so its error would have only the beginning of what the user has passed.
+func TestConnectionStringInPlaceOfADatabaseStaysSecret(t *testing.T) {
+	db := pgtest.Database(t)
+	tail := strings.Repeat("a", 63)
+
+	for _, value := range []string{"postgres://me:s3cret@" + tail + "/app", "password=s3cret dbname=" + tail} {
+		t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+		requireErrorWithoutSecret(t, "jobs", "--datname="+value)
+
+		t.Setenv("LEADER_EXPORTER_DSN", fmt.Sprint("host=127.0.0.1 user=postgres port=", db.Server.Port()))
+		t.Setenv("PGDATABASE", value)
+		requireErrorWithoutSecret(t, "check")
+		t.Setenv("PGDATABASE", "")
+	}
 }
 
 func requireErrorWithoutSecret(t *testing.T, args ...string) {
