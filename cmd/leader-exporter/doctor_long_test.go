@@ -71,6 +71,13 @@ func staticConfig(addresses ...string) string {
 	return "static_configs: [{targets: [" + strings.Join(addresses, ", ") + "]}]"
 }
 
+func reloadWith(t *testing.T, prometheus *exec.Cmd, file, config string) {
+	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	prometheus.Process.Signal(syscall.SIGHUP)
+}
+
 func TestLongDoctorLeadsTheTestAlertToThePager(t *testing.T) {
 	t.Parallel()
 	pager := startPager(t)
@@ -83,12 +90,7 @@ func TestLongDoctorLeadsTheTestAlertToThePager(t *testing.T) {
 		"--config.file="+file, "--storage.tsdb.path="+t.TempDir(), "--rules.alert.resend-delay=1s")
 	flags := "--prometheus.url=http://" + rig.ServeReady(t, cmd).Address
 
-	reload := func(more string) {
-		if err := os.WriteFile(file, []byte(strings.Replace(config, "MORE", more, 1)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		cmd.Process.Signal(syscall.SIGHUP)
-	}
+	reload := func(more string) { reloadWith(t, cmd, file, strings.Replace(config, "MORE", more, 1)) }
 
 	awaitDoctor(t, flags, 0, "404.*path_prefix.*no leader: not checked")
 	awaitDoctor(t, flags+" --alertmanager.url=http://"+manager, 1, "fail +route.*/wrong/.*status 404")
@@ -105,6 +107,21 @@ func TestLongDoctorLeadsTheTestAlertToThePager(t *testing.T) {
 	pager.isDead.Store(false)
 	pager.await(t, "BackgroundLeaderTest")
 	awaitDoctor(t, flags, 0, twiceYes+".*remove that rule")
+}
+
+// After the link has broken, Alertmanager keeps the alert for four resend delays, which is longer than the test waits.
+func TestLongDoctorTakesNoOldAlertForAWorkingLink(t *testing.T) {
+	t.Parallel()
+	manager := rig.Alertmanager(t, startPager(t).routes).Address
+	config := withTestAlert(t, "{"+staticConfig(manager)+", path_prefix: /}")
+	file := saveYAML(t, config)
+	cmd := exec.Command("prometheus",
+		"--config.file="+file, "--storage.tsdb.path="+t.TempDir(), "--rules.alert.resend-delay=20s")
+	flags := "--prometheus.url=http://" + rig.ServeReady(t, cmd).Address + " --alertmanager.url=http://" + manager
+	awaitDoctor(t, flags, 0, twiceYes+".*remove that rule")
+
+	reloadWith(t, cmd, file, strings.Replace(config, "path_prefix: /", "path_prefix: /wrong", 1))
+	awaitDoctor(t, flags, 1, "status 404.*unproven")
 }
 
 // Prometheus also sends to the Alertmanager of another team, which discards our alerts.

@@ -15,6 +15,7 @@ import (
 type heldAlert struct {
 	Labels   model.LabelSet
 	StartsAt time.Time
+	EndsAt   time.Time
 	Status   struct{ State string }
 
 	ends []route

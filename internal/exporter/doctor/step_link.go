@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"slices"
+	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
@@ -10,7 +11,7 @@ import (
 // checkLink looks for alerts that get lost between Prometheus and Alertmanager. That is the same for all elections.
 func checkLink(f *facts) []finding {
 	const (
-		lost = "%s fires in Prometheus, but the Alertmanager at %s does not have it. Check the address, path_prefix and " +
+		lost = "%s fires in Prometheus, but does not reach the Alertmanager at %s. Check the address, path_prefix and " +
 			"login under alerting.alertmanagers, the log of Prometheus, and the clocks of both servers."
 		refused = "Prometheus sends its alerts to %s, which answers with status %d. Check the path_prefix and the login " +
 			"under alerting.alertmanagers."
@@ -23,7 +24,10 @@ func checkLink(f *facts) []finding {
 		return f.link.metrics.sum(sendErrors, model.LabelSet{"alertmanager": model.LabelValue(m.URL)}) > 0
 	})
 	overdue := list(f.overdueAlerts())
-	isOnly := len(f.sendsTo) == 1 // otherwise, another one may get the alerts
+
+	// Otherwise, another Alertmanager may get the alerts, or Prometheus may just be slow.
+	isCertain := len(f.sendsTo) == 1 && !f.linkHasWorked()
+	isBackAfterRestart := f.routing.uptime < 5*time.Minute && f.linkWorks()
 
 	switch {
 	case f.RulesElsewhere || f.sendsToErr != nil:
@@ -31,16 +35,16 @@ func checkLink(f *facts) []finding {
 	case len(f.sendsTo) == 0:
 		return found(fail, both, "Prometheus has no Alertmanager. List one under alerting.alertmanagers. If Prometheus "+
 			"has just started or reloaded, ask again.")
-	case len(valuesOf(unsent, "alertmanager")) == len(f.sendsTo):
+	case len(valuesOf(unsent, "alertmanager")) == len(f.sendsTo) && !isBackAfterRestart:
 		return found(fail, both, "Within the last 3 minutes, Prometheus failed to send alerts to %s. Start that "+
 			"Alertmanager, or correct alerting.alertmanagers.", list(valuesOf(unsent, "alertmanager")))
 	case f.linkWorks():
 		return nil
 	case f.isRefused() && slices.ContainsFunc(f.link.probes, f.isFromAlertmanager):
 		return found(fail, both, refused, f.sendsTo[0].URL, f.link.probes[0].status)
-	case overdue != "" && isOnly && hasErrors:
+	case overdue != "" && isCertain && hasErrors:
 		return found(fail, both, lost, overdue, f.routing.server)
-	case overdue != "" && (isOnly || hasErrors):
+	case overdue != "" && (isCertain || hasErrors):
 		return found(notChecked, both, lost, overdue, f.routing.server)
 	case overdue != "":
 		return found(note, neither, lost, overdue, f.routing.server)

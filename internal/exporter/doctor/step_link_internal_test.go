@@ -10,8 +10,6 @@ import (
 )
 
 func linkRows() []row {
-	failsToSend := func(s *setup) { s.unsent = s.series(`alertmanager="`+manager1+`"`, 2) }
-
 	return append([]row{
 		{"nothing fires", "yes yes 0", "link not checked .*load the rule BackgroundLeaderTest", asShipped},
 		{"old errors", "yes yes 0", "note route .*failed to send some", hadErrors},
@@ -21,11 +19,17 @@ func linkRows() []row {
 		}},
 		{"no Alertmanager", "no no 1", "has no Alertmanager", func(s *setup) { s.sendsTo = nil }},
 		{"dead Alertmanager", "no no 1", "failed to send alerts to " + manager1, failsToSend},
+		{"new Alertmanager gets no alerts", "no no 1", "failed to send alerts", func(s *setup) {
+			failsToSend(s)
+			s.routing.uptime = 2 * time.Minute
+		}},
 		{"former Alertmanager", "yes yes 0", "", func(s *setup) { s.unsent = s.series(`alertmanager="`+manager2+`"`, 2) }},
 	}, from(twoManagers, []row{
 		{"one dead Alertmanager of two", "yes yes 0", "", failsToSend},
 	})...)
 }
+
+func failsToSend(s *setup) { s.unsent = s.series(`alertmanager="`+manager1+`"`, 2) }
 
 // hadErrors counts an error for each Alertmanager that is listed so far.
 func hadErrors(s *setup) {
@@ -46,7 +50,19 @@ func lossRows() []row {
 		}
 	}
 	arrives := func(labels string) func(*setup) {
-		return func(s *setup) { s.link.arrived = []heldAlert{*s.hold(labels)} }
+		return func(s *setup) {
+			s.link.arrived = []heldAlert{*s.hold(labels)}
+			s.link.arrived[0].EndsAt = s.now.Add(4 * time.Minute)
+		}
+	}
+	lastSent := func(ago time.Duration) func(*setup) {
+		return func(s *setup) {
+			arrives(`cluster="a"`)(s)
+			s.link.arrived[0].EndsAt = s.now.Add(4*time.Minute - ago)
+		}
+	}
+	reloadedAt := func(ago time.Duration) func(*setup) {
+		return func(s *setup) { s.runtime.LastConfigTime = s.now.Add(-ago) }
 	}
 
 	return slices.Concat(from(fires("DiskFull"), []row{
@@ -65,14 +81,26 @@ func lossRows() []row {
 		{"new alert", "yes yes 0", "", func(s *setup) { s.link.rules[0].Duration = 3600 - 89 }},
 		{"alert is just overdue", "? ? 0", "DiskFull", func(s *setup) { s.link.rules[0].Duration = 3600 - 91 }},
 		{"restarted Alertmanager", "yes yes 0", "", func(s *setup) { s.routing.uptime = time.Minute }},
-		{"reloaded Prometheus", "yes yes 0", "", func(s *setup) { s.runtime.LastConfigTime = s.now.Add(-time.Minute) }},
+		{"reloaded Prometheus", "yes yes 0", "", reloadedAt(time.Minute)},
 		{"lost after an unknown reload", "? ? 0", "DiskFull", func(s *setup) { s.runtime = v1.RuntimeinfoResult{} }},
 		{"alert of a failing rule", "yes yes 0", "", func(s *setup) { s.link.rules[0].Health = v1.RuleHealthBad }},
 		{"unknown alerts", "yes yes 0", "link not checked", func(s *setup) { s.link.arrivedErr = errRefused }},
 		{"alert that is dropped", "yes yes 0", "", func(s *setup) {
 			s.relabel("action: drop, source_labels: [alertname], regex: DiskFull")
 		}},
-	}), from(fires(testAlert), []row{
+	}), from(fires("DiskFull"), slices.Concat(from(lastSent(89*time.Second), []row{
+		{"alert is about to be sent again", "yes yes 0", `^(ok .*\n)+link ok`, hadErrors},
+		{"alert from after a reload", "yes yes 0", "link ok", reloadedAt(91 * time.Second)},
+		{"alert from before a reload", "yes yes 0", `^(ok .*\n)+link not checked`, reloadedAt(90 * time.Second)},
+		{"errors since the last alert", "no no 1", "failed to send alerts", failsToSend},
+		{"errors during a restart", "yes yes 0", `^(ok .*\n)+link ok`, func(s *setup) {
+			failsToSend(s)
+			s.routing.uptime = 2 * time.Minute
+		}},
+	}), from(lastSent(91*time.Second), []row{
+		{"old copy", "yes yes 0", "note route DiskFull fires.*\n(ok .*\n)+link not checked", asShipped},
+		{"old copy with errors", "? ? 0", "not checked route DiskFull fires", hadErrors},
+	}))), from(fires(testAlert), []row{
 		{"test arrives", "yes yes 0", "link ok .*remove", arrives(`cluster="a" alertname="BackgroundLeaderTest"`)},
 		{"test is lost", "? ? 0", "link not checked .*is loaded", asShipped},
 	}))
