@@ -9,9 +9,10 @@ import (
 func leaderRows() []row {
 	return slices.Concat([]row{
 		{"healthy", "yes yes 0", "", asShipped},
-		{"named deployment", "yes yes 0", `ok leader .* 1 \(api-1\). The lock is held by first`, func(s *setup) {
-			s.Deployment = "prod"
-		}},
+		{
+			"named deployment", "yes yes 0", `ok leader The gauges add up to 1 \(api-1\). The lock is held by first`,
+			func(s *setup) { s.Deployment = "prod" },
+		},
 		{"mistyped deployment", "no no 1", `Known deployments: .*"prod"`, func(s *setup) { s.Deployment = "prdo" }},
 		{"holder without a name", "yes yes 0", "ok leader .*without an app", func(s *setup) { s.holders = nil }},
 		{"leader in two jobs", "yes yes 0", "", func(s *setup) { s.replica(api1+`job="again"`, 1, 1) }},

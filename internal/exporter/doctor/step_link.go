@@ -25,8 +25,10 @@ func checkLink(f *facts) []finding {
 	})
 	overdue := list(f.overdueAlerts())
 
-	// Otherwise, another Alertmanager may get the alerts, or Prometheus may just be slow.
+	// An overdue alert may have gone to another Alertmanager. If this one has an old copy, Prometheus may just be slow.
 	isCertain := len(f.sendsTo) == 1 && !f.linkHasWorked()
+
+	// The errors of a restart stay in unsent for three minutes after Prometheus has scraped them.
 	isBackAfterRestart := f.routing.uptime < 5*time.Minute && f.linkWorks()
 
 	switch {

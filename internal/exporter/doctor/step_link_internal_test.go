@@ -57,6 +57,7 @@ func lossRows() []row {
 	}
 	lastSent := func(ago time.Duration) func(*setup) {
 		return func(s *setup) {
+			fires("DiskFull")(s)
 			arrives(`cluster="a"`)(s)
 			s.link.arrived[0].EndsAt = s.now.Add(4*time.Minute - ago)
 		}
@@ -88,7 +89,7 @@ func lossRows() []row {
 		{"alert that is dropped", "yes yes 0", "", func(s *setup) {
 			s.relabel("action: drop, source_labels: [alertname], regex: DiskFull")
 		}},
-	}), from(fires("DiskFull"), slices.Concat(from(lastSent(89*time.Second), []row{
+	}), from(lastSent(89*time.Second), []row{
 		{"alert is about to be sent again", "yes yes 0", `^(ok .*\n)+link ok`, hadErrors},
 		{"alert from after a reload", "yes yes 0", "link ok", reloadedAt(91 * time.Second)},
 		{"alert from before a reload", "yes yes 0", `^(ok .*\n)+link not checked`, reloadedAt(90 * time.Second)},
@@ -100,7 +101,7 @@ func lossRows() []row {
 	}), from(lastSent(91*time.Second), []row{
 		{"old copy", "yes yes 0", "note route DiskFull fires.*\n(ok .*\n)+link not checked", asShipped},
 		{"old copy with errors", "? ? 0", "not checked route DiskFull fires", hadErrors},
-	}))), from(fires(testAlert), []row{
+	}), from(fires(testAlert), []row{
 		{"test arrives", "yes yes 0", "link ok .*remove", arrives(`cluster="a" alertname="BackgroundLeaderTest"`)},
 		{"test is lost", "? ? 0", "link not checked .*is loaded", asShipped},
 	}))
