@@ -72,10 +72,10 @@ replica leads, 2 if several sessions share the lock, and 3 after an error.` + na
 settings with which check and serve watch a lock. To tell the replicas apart,
 give each its own application_name in its connection string.
 
-KIND is "library" for an election of the Go library, and "other" for a lock that
-your own code takes. HEARTBEAT AGE is the time since the holder's last
-statement. Run the command several times: if that age returns to 0 regularly,
-that period is your check interval. If it only grows, keep the interval none.` + namingTheDatabase
+KIND is "library" for an election of the Go library, "auxiliary" for one of its
+internal locks, and "other" for the rest. HEARTBEAT AGE is the time since the
+holder's last statement. Run the command several times. If that age returns to 0
+regularly, its period is your check interval. Otherwise, keep the interval none.` + namingTheDatabase
 	locksExample = exportDSN + "leader-exporter locks"
 
 	watchDetails = `The command polls the database, and needs no running exporter.` + namingTheDatabase + namingTheLock
