@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/electioncheck"
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"

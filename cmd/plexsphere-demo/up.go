@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/plexsphere/leader-exporter/internal/demo/grafanaapi"
 	"github.com/plexsphere/leader-exporter/internal/demo/stack"
-	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
 	"github.com/plexsphere/leader-exporter/internal/input"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )

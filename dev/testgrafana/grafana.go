@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
+	"github.com/plexsphere/leader-exporter/internal/demo/grafanaapi"
 )
 
 const (

@@ -27,7 +27,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/alerts"
 	"github.com/plexsphere/leader-exporter/dev/pgexporter"
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 )
 
 // debian is the root folder of a small Debian with systemd and PostgreSQL. The tests share it, and do not change it.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
+	"github.com/plexsphere/leader-exporter/internal/demo/grafanaapi"
 )
 
 // grafanaUID is the UID of the data source, and starts those of the dashboards. So the demo does not change dashboards

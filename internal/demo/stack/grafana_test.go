@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
+	"github.com/plexsphere/leader-exporter/internal/demo/grafanaapi"
 )
 
 // If Grafana refuses the demo, the demo says why and goes on.

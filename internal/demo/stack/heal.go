@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 )
 
 // program is a part of the demo that heal restarts.

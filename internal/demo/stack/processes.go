@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 )
 
 // stopTimeout is how long a process may take to stop before it is killed.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/grafanaapi"
+	"github.com/plexsphere/leader-exporter/internal/demo/grafanaapi"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 )
 
 // slowServer returns one whose process ignores the signal to stop. PostgreSQL cannot be made to do that.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/build"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/syncbuf"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/child"
+	"github.com/plexsphere/leader-exporter/internal/testing/child"
 	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
 )
 
