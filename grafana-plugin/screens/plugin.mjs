@@ -1,5 +1,6 @@
-// Serves pkg/plugin/screen_test.go. It prints the queries of the plugin's dashboard by panel. Then it reads one line of
-// answers after the other, and prints what the panels show. With DASHBOARD_PICTURE, it also saves a picture there.
+// Serves pkg/plugin/e2e_screen_test.go. It prints the queries of the plugin's dashboard by panel. Then it reads one
+// line of answers after the other, and prints what the panels show. With DASHBOARD_PICTURE, it also saves a picture
+// there.
 import { createInterface } from 'node:readline';
 
 import { dashboard } from '../scripts/dashboard.mjs';

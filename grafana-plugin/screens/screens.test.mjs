@@ -1,5 +1,5 @@
-// What a person sees on the dashboards, beyond the states of states.test.mjs. pkg/plugin/screen_test.go has the states
-// of the plugin's dashboard.
+// What a person sees on the dashboards, beyond the states of states.test.mjs. pkg/plugin/e2e_screen_test.go has the
+// states of the plugin's dashboard.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
