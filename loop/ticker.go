@@ -166,12 +166,13 @@ func fenceOf(term context.Context) uint64 {
 
 // tick runs a pass if the replica leads, and records its result. It returns false if the work is still due.
 func (t *Ticker) tick(ctx context.Context) bool {
-	var called, panicked bool
+	var called bool
+	var outcome passes.Outcome
 	var took time.Duration
 	kept, err := t.config.Leader.Do(t.runner.Named(ctx), func(term context.Context) (err error) {
 		called, t.lastTerm = true, fenceOf(term)
 		start := time.Now()
-		panicked, err = t.runner.Call(term, t.pass)
+		outcome, err = t.runner.Call(term, t.pass)
 		took = time.Since(start)
 		return err
 	})
@@ -180,12 +181,15 @@ func (t *Ticker) tick(ctx context.Context) bool {
 		t.runner.NotDue()
 		return true
 	}
-	isLost := !kept || !panicked && err != nil && ctx.Err() != nil
-	t.runner.End(ctx, took, panicked, isLost, err)
-	if !isLost {
+	outcome = outcome.WithError(err)
+	if !kept || outcome == passes.Failed && ctx.Err() != nil {
+		outcome = outcome.CutShort()
+	}
+	t.runner.End(ctx, took, outcome, err)
+	if !outcome.IsLost() {
 		t.report(err)
 	}
-	return !isLost && err == nil
+	return !outcome.IsLost() && err == nil
 }
 
 // report sets the error that Ready returns.

@@ -141,7 +141,7 @@ func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
 		err = j.write(term, nil, r, j.plan(r, now), nil)
 	}
 	if err != nil && term.Err() == nil {
-		j.runner.End(term, time.Since(begin), false, false, j.withRepair(term, err))
+		j.runner.End(term, time.Since(begin), pass.Failed, j.withRepair(term, err))
 	}
 	return 0, err == nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/plexsphere/leader-exporter/internal/pass"
 	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 )
 
@@ -54,7 +55,7 @@ func (j *Job) start(term context.Context, r row, now time.Time) (wait time.Durat
 		case errors.Is(err, errChanged): // by a command or by the last leader, which the next reading shows
 			wait, err = j.backoff(0), nil
 		case term.Err() == nil:
-			j.runner.End(term, time.Since(begin), false, false, err)
+			j.runner.End(term, time.Since(begin), pass.Failed, err)
 		}
 		if ok = err == nil; !ok {
 			j.failures.count++
@@ -86,7 +87,7 @@ func (j *Job) holdBack(term context.Context, a attempt, now time.Time) (wait tim
 // run runs the job for the due time of the row. The run makes up for all later ones until now, unless an operator has
 // added it.
 func (j *Job) run(term context.Context, slot *poolqueue.Slot, r row, now time.Time) (err error) {
-	begin, due, panicked := time.Now(), r.due.In(j.config.Location), false
+	begin, due, outcome := time.Now(), r.due.In(j.config.Location), pass.Succeeded
 	j.planned = time.Time{}
 	if due.Equal(j.done) { // only the record of the work is missing
 		now = j.doneAt
@@ -102,14 +103,18 @@ func (j *Job) run(term context.Context, slot *poolqueue.Slot, r row, now time.Ti
 	next.missed += j.calendarOf(r).Count(meant, covered)
 	if j.inside != nil {
 		err = j.write(term, slot, r, next, func(tx pgx.Tx) (err error) {
-			panicked, err = j.runner.Call(term, func(ctx context.Context) error { return j.runInside(ctx, tx, due) })
+			outcome, err = j.runner.Call(term, func(ctx context.Context) error { return j.runInside(ctx, tx, due) })
 			return err
 		})
-	} else if panicked, err = j.runOutside(term, r, due, now); err == nil {
+	} else if outcome, err = j.runOutside(term, r, due, now); err == nil {
 		err = j.write(term, nil, r, next, nil)
 	}
 	err = j.withRepair(term, err)
-	j.runner.End(term, time.Since(begin), panicked, err != nil && term.Err() != nil, err)
+	outcome = outcome.WithError(err)
+	if err != nil && term.Err() != nil {
+		outcome = outcome.CutShort()
+	}
+	j.runner.End(term, time.Since(begin), outcome, err)
 	if err != nil {
 		return err
 	}
@@ -135,15 +140,15 @@ func (j *Job) runInside(ctx context.Context, tx pgx.Tx, due time.Time) error {
 
 // runOutside calls the function of New. It first writes the row as it is, which proves that the replica still leads,
 // that the time is still due, and that the role can record the result.
-func (j *Job) runOutside(term context.Context, r row, due, now time.Time) (panicked bool, err error) {
+func (j *Job) runOutside(term context.Context, r row, due, now time.Time) (outcome pass.Outcome, err error) {
 	if due.Equal(j.done) {
-		return false, nil
+		return pass.Succeeded, nil
 	}
 	if err := j.write(term, nil, r, r, nil); err != nil {
-		return false, err
+		return pass.Failed, err
 	}
-	if panicked, err = j.runner.Call(term, func(ctx context.Context) error { return j.outside(ctx, due) }); err == nil {
+	if outcome, err = j.runner.Call(term, func(ctx context.Context) error { return j.outside(ctx, due) }); err == nil {
 		j.done, j.doneAt = due, now
 	}
-	return panicked, err
+	return outcome, err
 }

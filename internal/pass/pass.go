@@ -32,7 +32,7 @@ func (r Runner) Named(ctx context.Context) context.Context {
 }
 
 // Call runs one pass. It logs a panic and returns it as an error.
-func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (panicked bool, err error) {
+func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (Outcome, error) {
 	defer r.Begin()()
 	patience := max(min(max(r.Every, minPatience), maxPatience), r.Timeout)
 	warning := time.AfterFunc(patience, func() {
@@ -50,33 +50,28 @@ func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (pan
 		err = fmt.Errorf("not finished within Config.Timeout of %v: %w", r.Timeout, err)
 	}
 	if p == nil {
-		return false, err
+		return Succeeded.WithError(err), err
 	}
 	r.Logger.ErrorContext(ctx, "background loop tick panicked", slog.String("loop", r.loop),
 		slog.Any("panic", p.Value), slog.String("stack", string(p.Stack)))
-	return true, fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", r.loop, p.Value)
+	return Panicked, fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", r.loop, p.Value)
 }
 
-// End counts a pass and logs its failure. isLost says that the end of the term or of the loop has cut it short.
-func (r Runner) End(ctx context.Context, took time.Duration, panicked, isLost bool, err error) {
-	result := resultOK
-	switch {
-	case panicked:
-		result = resultPanic
-	case isLost:
-		result = resultLost
-	case err != nil:
-		result = resultError
-	default:
+// End counts a pass. It logs err unless the pass was lost.
+func (r Runner) End(ctx context.Context, took time.Duration, outcome Outcome, err error) {
+	switch outcome {
+	case Succeeded:
 		r.Succeeded(time.Now())
-	}
-	if result == resultError || result == resultPanic {
+	case Failed, Panicked, PanickedAndLost:
 		r.set(func() { r.state.failures++ })
 		termctx.From(ctx).NoteFailure()
+	case Lost: // The pass neither adds to the failures in a row nor ends them.
 	}
-	r.ticks.WithLabelValues(r.loop, result).Inc()
+
+	r.ticks.WithLabelValues(r.loop, outcome.result()).Inc()
 	r.duration.WithLabelValues(r.loop).Observe(took.Seconds())
-	if err != nil && !isLost {
+
+	if err != nil && !outcome.IsLost() {
 		r.Logger.WarnContext(ctx, "background loop tick failed", slog.String("loop", r.loop), slog.Any("error", err))
 	}
 }
