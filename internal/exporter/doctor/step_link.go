@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"net/http"
 	"slices"
 	"time"
 
@@ -8,76 +9,149 @@ import (
 	"github.com/prometheus/common/model"
 )
 
+const (
+	lostText = "%s fires in Prometheus, but does not reach the Alertmanager at %s. Check the address, path_prefix and " +
+		"login under alerting.alertmanagers, the log of Prometheus, and the clocks of both servers."
+	refusedText = "Prometheus sends its alerts to %s, which answers with status %d. Check the path_prefix and the login " +
+		"under alerting.alertmanagers."
+)
+
 // checkLink looks for alerts that get lost between Prometheus and Alertmanager. That is the same for all elections.
 func checkLink(f *facts) []finding {
-	const (
-		lost = "%s fires in Prometheus, but does not reach the Alertmanager at %s. Check the address, path_prefix and " +
-			"login under alerting.alertmanagers, the log of Prometheus, and the clocks of both servers."
-		refused = "Prometheus sends its alerts to %s, which answers with status %d. Check the path_prefix and the login " +
-			"under alerting.alertmanagers."
-	)
+	if f.RulesElsewhere || f.sendsToErr != nil {
+		return nil
+	}
 
-	unsent := filter(f.unsent, func(s series) bool {
+	if failed := checkSending(f); len(failed) > 0 || f.linkWorks() {
+		return failed
+	}
+	if lost := checkLoss(f); len(lost) > 0 {
+		return lost
+	}
+
+	return checkWeakSigns(f)
+}
+
+// checkSending reports what Prometheus itself says about its sending. That outweighs an alert that has arrived.
+func checkSending(f *facts) []finding {
+	failing := valuesOf(filter(f.unsent, func(s series) bool {
 		return slices.Contains(f.sendsTo, v1.AlertManager{URL: s.label("alertmanager")})
-	})
-	hasErrors := every(f.sendsTo, func(m v1.AlertManager) bool { // maybe long ago
-		return f.link.metrics.sum(sendErrors, model.LabelSet{"alertmanager": model.LabelValue(m.URL)}) > 0
-	})
-	overdue := list(f.overdueAlerts())
-
-	// An overdue alert may have gone to another Alertmanager. If this one has an old copy, Prometheus may just be slow.
-	isCertain := len(f.sendsTo) == 1 && !f.linkHasWorked()
+	}), "alertmanager")
 
 	// The errors of a restart stay in unsent for three minutes after Prometheus has scraped them.
 	isBackAfterRestart := f.routing.uptime < 5*time.Minute && f.linkWorks()
 
 	switch {
-	case f.RulesElsewhere || f.sendsToErr != nil:
-		return nil
 	case len(f.sendsTo) == 0:
 		return found(fail, both, "Prometheus has no Alertmanager. List one under alerting.alertmanagers. If Prometheus "+
 			"has just started or reloaded, ask again.")
-	case len(valuesOf(unsent, "alertmanager")) == len(f.sendsTo) && !isBackAfterRestart:
+	case len(failing) == len(f.sendsTo) && !isBackAfterRestart:
 		return found(fail, both, "Within the last 3 minutes, Prometheus failed to send alerts to %s. Start that "+
-			"Alertmanager, or correct alerting.alertmanagers.", list(valuesOf(unsent, "alertmanager")))
-	case f.linkWorks():
+			"Alertmanager, or correct alerting.alertmanagers.", list(failing))
+	default:
 		return nil
-	case f.isRefused() && slices.ContainsFunc(f.link.probes, f.isFromAlertmanager):
-		return found(fail, both, refused, f.sendsTo[0].URL, f.link.probes[0].status)
-	case overdue != "" && isCertain && hasErrors:
-		return found(fail, both, lost, overdue, f.routing.server)
-	case overdue != "" && (isCertain || hasErrors):
-		return found(notChecked, both, lost, overdue, f.routing.server)
+	}
+}
+
+// checkLoss reports evidence that alerts get lost.
+func checkLoss(f *facts) []finding {
+	if f.isRefused() && slices.ContainsFunc(f.link.probes, f.isFromAlertmanager) {
+		return found(fail, both, refusedText, f.sendsTo[0].URL, f.link.probes[0].status)
+	}
+
+	// An overdue alert may have gone to another Alertmanager. If this one has an old copy, Prometheus may just be slow.
+	isCertain := len(f.sendsTo) == 1 && !f.linkHasWorked()
+
+	switch overdue := list(f.overdueAlerts()); {
+	case overdue == "":
+		return nil
+	case isCertain && f.hasSendErrors():
+		return found(fail, both, lostText, overdue, f.routing.server)
+	case isCertain || f.hasSendErrors():
+		return found(notChecked, both, lostText, overdue, f.routing.server)
+	default:
+		return nil
+	}
+}
+
+// checkWeakSigns reports what a healthy setup can show too.
+func checkWeakSigns(f *facts) []finding {
+	switch overdue := list(f.overdueAlerts()); {
 	case overdue != "":
-		return found(note, neither, lost, overdue, f.routing.server)
+		return found(note, neither, lostText, overdue, f.routing.server)
 	case f.isRefused():
-		return found(note, neither, refused+" A proxy may treat Prometheus differently.",
+		return found(note, neither, refusedText+" A proxy may treat Prometheus differently.",
 			f.sendsTo[0].URL, f.link.probes[0].status)
-	case hasErrors:
+	case f.hasSendErrors():
 		return found(note, neither, "Prometheus has failed to send some alerts since it started. Read its log.")
 	default:
 		return nil
 	}
 }
 
-// describeLink says what has shown that alerts arrive, and how to test the rest.
-func describeLink(f *facts) []finding {
-	const (
-		untested = "It is still unproven that Prometheus reaches Alertmanager. "
-		load     = "load the rule " + testAlert + ` for a few minutes: see "doctor --help" or docs/doctor.md.`
-	)
+// hasSendErrors reports whether Prometheus has failed to send to each of its Alertmanagers, maybe long ago.
+func (f *facts) hasSendErrors() bool {
+	return every(f.sendsTo, func(m v1.AlertManager) bool {
+		return f.link.metrics.sum(sendErrors, model.LabelSet{"alertmanager": model.LabelValue(m.URL)}) > 0
+	})
+}
 
-	isTested := slices.ContainsFunc(f.link.rules, func(r rule) bool { return r.Name == testAlert })
+// linkWorks reports whether an alert of this Prometheus has arrived lately, and since its last reload. Alertmanager
+// keeps an alert for minutes after the link has broken.
+func (f *facts) linkWorks() bool {
+	lastReload := f.runtime.LastConfigTime.Add(time.Second) // Prometheus rounds it down
 
-	switch works := f.linkWorks(); {
-	case works && isTested:
-		return found(ok, neither, "Prometheus reaches Alertmanager. If your pager does not get %s within two minutes, "+
-			"read Alertmanager's log. Then remove that rule.", testAlert)
-	case works:
-		return found(ok, neither, "Prometheus reaches Alertmanager. To test your pager too, "+load)
-	case isTested:
-		return found(notChecked, neither, untested+"%s is loaded, and can take two minutes after a reload.", testAlert)
-	default:
-		return found(notChecked, neither, untested+"To test that and your pager, "+load)
+	for _, sent := range f.sentAlerts() {
+		lifetime := 4 * max(f.link.resendDelay, sent.interval) // Prometheus sets EndsAt this far ahead, by its own clock
+
+		for _, held := range f.link.copiesOf(sent) {
+			sentAt := held.EndsAt.Add(-lifetime)
+			if f.now.Sub(sentAt) <= f.link.period(sent) && sentAt.After(lastReload) {
+				return true
+			}
+		}
 	}
+
+	return false
+}
+
+// linkHasWorked reports whether Alertmanager has any alert of this Prometheus, even an old copy.
+func (f *facts) linkHasWorked() bool {
+	return slices.ContainsFunc(f.sentAlerts(), func(sent sentAlert) bool { return len(f.link.copiesOf(sent)) > 0 })
+}
+
+// overdueAlerts names those that Prometheus must have sent since its last reload, and since Alertmanager started.
+func (f *facts) overdueAlerts() (names []string) {
+	for _, a := range f.sentAlerts() {
+		age := min(f.now.Sub(a.since), f.now.Sub(f.runtime.LastConfigTime), f.routing.uptime)
+		if f.link.arrivedErr == nil && age > f.link.period(a) {
+			names = append(names, nameOf(a.labels))
+		}
+	}
+
+	return names
+}
+
+// isRefused reports whether each address of Prometheus lacks the API, or wants a login that Prometheus does not have.
+func (f *facts) isRefused() bool {
+	if len(f.link.probes) < len(f.sendsTo) || f.settings.sendsWith("proxy_url", "proxy_from_environment") {
+		return false
+	}
+
+	hasLogin := f.settings.sendsWith("basic_auth", "authorization", "oauth2", "sigv4", "http_headers")
+
+	return len(f.link.probes) > 0 && every(f.link.probes, func(p probe) bool {
+		return p.status == http.StatusNotFound || p.status == http.StatusUnauthorized && !hasLogin
+	})
+}
+
+// isFromAlertmanager reports whether a refusal comes from the server itself. A proxy may let only Prometheus pass.
+func (f *facts) isFromAlertmanager(p probe) bool {
+	if p.status == http.StatusUnauthorized {
+		return p.header.Get("WWW-Authenticate") == "Basic" // a proxy names a realm
+	}
+
+	named := f.routing.server.Address
+
+	return p.address.Host == named.Host || isLocal(p.address) && isLocal(named) && p.address.Port() == named.Port()
 }
