@@ -45,7 +45,7 @@ func (j *Job) plan(r row, now time.Time) row {
 			r.due = old.Next(now)
 		}
 		if !j.hasSpec(r) {
-			r.due = j.calendar.Replan(old, r.due, later(r.lastDue, now))
+			r.due = j.calendar.Replan(old, r.due, r.lastDue, later(r.lastDue, now))
 		}
 	}
 	r.spec, r.zone = j.config.Spec, j.config.Location.String()

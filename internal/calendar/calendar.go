@@ -123,37 +123,6 @@ func (c Calendar) Count(after, until time.Time) (n int64) {
 	return n
 }
 
-// Replan returns the first due time of a job that had the calendar old, by which it was next due at planned.
-//
-// If a daily, weekly or monthly job moves within its period, the result is in the period of planned, even if it has
-// passed. So no period has two runs or none.
-func (c Calendar) Replan(old Calendar, planned, now time.Time) time.Time {
-	hours, minutes := c.perDay()
-	oldHours, oldMinutes := old.perDay()
-	if hours*minutes*oldHours*oldMinutes != 1 || c.wall.Month != old.wall.Month {
-		return c.Next(now)
-	}
-	single := func(a, b uint64) bool { return bits.OnesCount64(a) == 1 && bits.OnesCount64(b) == 1 }
-	date := func(at time.Time, zone *time.Location) string { return at.In(zone).Format(time.DateOnly) }
-	first := planned.Add(old.offset(planned)).UTC() // day of the period
-	switch sameDays, sameWeekdays := c.wall.Dom == old.wall.Dom, c.wall.Dow == old.wall.Dow; {
-	case sameWeekdays && single(c.wall.Dom, old.wall.Dom) && !sameDays:
-		first = first.AddDate(0, 0, 1-first.Day())
-	case sameDays && single(c.wall.Dow, old.wall.Dow) && !sameWeekdays:
-		first = first.AddDate(0, 0, -int(first.Weekday()))
-	case (!sameDays || !sameWeekdays) && date(planned, old.zone) != date(now, old.zone):
-		if date(old.Next(now.Add(-24*time.Hour)), old.zone) != date(now, old.zone) { // it has not run today
-			return c.Next(now)
-		}
-		first = now.Add(c.offset(now)).UTC().AddDate(0, 0, 1)
-	}
-	due := c.Next(first.AddDate(0, 0, -2))
-	for date(due, c.zone) < date(first, time.UTC) {
-		due = c.Next(due)
-	}
-	return due
-}
-
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
