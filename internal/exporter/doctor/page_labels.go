@@ -105,10 +105,17 @@ type relabeling struct {
 	Sources []model.LabelName `yaml:"source_labels"`
 	Target  string            `yaml:"target_label"`
 	Regex   yaml.Node         // absent for the default, and null if it is empty
+
+	pattern *regexp.Regexp
 }
 
-// apply changes the labels, or returns errDropped.
-func (r relabeling) apply(alert model.LabelSet) error {
+// UnmarshalYAML implements [yaml.Unmarshaler].
+func (r *relabeling) UnmarshalYAML(node *yaml.Node) (err error) {
+	type fields relabeling // without this method
+	if err := node.Decode((*fields)(r)); err != nil {
+		return err
+	}
+
 	var regex string
 	if r.Regex.IsZero() {
 		regex = "(.*)"
@@ -116,11 +123,13 @@ func (r relabeling) apply(alert model.LabelSet) error {
 		return err
 	}
 
-	pattern, err := regexp.Compile("^(?s:" + regex + ")$")
-	if err != nil {
-		return err
-	}
+	r.pattern, err = regexp.Compile("^(?s:" + regex + ")$")
 
+	return err
+}
+
+// apply changes the labels, or returns errDropped.
+func (r relabeling) apply(alert model.LabelSet) error {
 	var values []string
 	for _, name := range r.Sources {
 		values = append(values, string(alert[name]))
@@ -129,17 +138,17 @@ func (r relabeling) apply(alert model.LabelSet) error {
 
 	switch r.Action {
 	case "replace":
-		if pattern.MatchString(source) {
-			target := model.LabelName(pattern.ReplaceAllString(source, r.Target))
-			alert[target] = model.LabelValue(pattern.ReplaceAllString(source, r.Replacement))
+		if r.pattern.MatchString(source) {
+			target := model.LabelName(r.pattern.ReplaceAllString(source, r.Target))
+			alert[target] = model.LabelValue(r.pattern.ReplaceAllString(source, r.Replacement))
 		}
 	case "drop", "keep":
-		if pattern.MatchString(source) == (r.Action == "drop") {
+		if r.pattern.MatchString(source) == (r.Action == "drop") {
 			return errDropped
 		}
 	case "labeldrop", "labelkeep":
 		maps.DeleteFunc(alert, func(name model.LabelName, _ model.LabelValue) bool {
-			return pattern.MatchString(string(name)) == (r.Action == "labeldrop")
+			return r.pattern.MatchString(string(name)) == (r.Action == "labeldrop")
 		})
 	default:
 		return fmt.Errorf("alert_relabel_configs has the action %s", r.Action)
