@@ -66,3 +66,19 @@ func TestChangedSpecKeepsOneRunInEachPeriod(t *testing.T) {
 		}
 	}
 }
+
+// S6: If the database's clock has stepped back, a new spec plans no run before the last one.
+func TestChangedSpecPlansAfterTheLastRun(t *testing.T) {
+	at := func(hour, minute int) time.Time { return time.Date(2027, time.June, 25, hour, minute, 0, 0, time.UTC) }
+	j := jobWithSpec(t, "*/30 * * * *", "UTC")
+	stored := row{spec: "@hourly", zone: "UTC", lastDue: at(5, 0), due: at(6, 0)}
+
+	for name, test := range map[string]struct{ now, want time.Time }{
+		"the clock has stepped back": {now: at(4, 10), want: at(5, 30)},
+		"the clock is right":         {now: at(5, 40), want: at(6, 0)},
+	} {
+		if got := j.plan(stored, test.now).due; !got.Equal(test.want) {
+			t.Errorf("%s: next due at %v, want %v", name, got, test.want)
+		}
+	}
+}

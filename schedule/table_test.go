@@ -73,6 +73,23 @@ func TestDroppedTableIsCreatedAnew(t *testing.T) {
 	await(t, db, "SELECT count(*) = count(DISTINCT due) AND max(due) = min(last_due) FROM runs, plexsphere_schedule")
 }
 
+// S7: The job leaves time for a restore whenever its table vanishes, and not only the first time.
+func TestJobWaitsForARestoreEachTime(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	pool := db.Pool(t)
+	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: 2 * time.Second}, pool, "@every 20ms")
+	r.run(t, record)
+	await(t, db, "SELECT count(*) > 0 FROM runs")
+	execute(t, db, "DROP TABLE plexsphere_schedule")
+	await(t, db, "SELECT last_due IS NOT NULL FROM plexsphere_schedule")
+	before := len(r.logs.With("has vanished"))
+
+	execute(t, db, "DROP TABLE plexsphere_schedule")
+
+	r.awaitThat(t, "another wait for a restore", func() bool { return len(r.logs.With("has vanished")) > before })
+}
+
 // S7: Two rows for one job are an error that names the cause and the repair.
 func TestTwoRowsForOneJobAreAnError(t *testing.T) {
 	t.Parallel()
