@@ -102,7 +102,7 @@ func TestLongDoctorLeadsTheTestAlertToThePager(t *testing.T) {
 	awaitDoctor(t, flags, 1, "fail +route +BackgroundLeaderTest fires in Prometheus")
 
 	reload("")
-	awaitDoctor(t, flags, 0, "receiver pager .webhook. are failing.*no leader: not checked")
+	awaitDoctor(t, flags, 1, `receiver pager .webhook. are failing.*made-up deployment.*no leader: no\.`)
 
 	pager.isDead.Store(false)
 	pager.await(t, "BackgroundLeaderTest")
@@ -146,7 +146,7 @@ func TestLongDoctorJudgesACluster(t *testing.T) {
 
 	managers := "{" + staticConfig(first.Address, second.Address) + "}, {" + staticConfig(other.Address) + "}"
 	flags := "--prometheus.url=http://" + startPrometheus(t, withTestAlert(t, managers))
-	awaitDoctor(t, flags, 0, "are failing.*no leader: not checked")
+	awaitDoctor(t, flags, 1, `are failing.*no leader: no\.`)
 
 	body, _ = get(t.Context(), "http://"+first.Address+"/api/v2/status")
 	if json.Unmarshal([]byte(body), &status); len(status.Cluster.Peers) != 2 {
@@ -179,7 +179,7 @@ func TestLongDoctorSeesThatAScrapedReceiverStopsWorking(t *testing.T) {
 
 	pager.await(t, "BackgroundLeaderTest")
 	pager.isDead.Store(true)
-	awaitDoctor(t, flags, 0, "are failing.*no leader: not checked")
+	awaitDoctor(t, flags, 1, `are failing.*no leader: no\.`)
 
 	pager.isDead.Store(false)
 	awaitDoctor(t, flags, 0, twiceYes)

@@ -217,3 +217,6 @@ func onlyReplicas(s *setup) {
 func expectsTwo(s *setup) { s.Replicas = 2 }
 
 func twoManagers(s *setup) { s.sendsTo = append(s.sendsTo, v1.AlertManager{URL: manager2}) }
+
+// inCluster gives Alertmanager a peer that the command cannot ask.
+func inCluster(s *setup) { s.routing.unreadPeers = 1 }

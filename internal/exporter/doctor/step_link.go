@@ -59,8 +59,7 @@ func checkLoss(f *facts) []finding {
 		return found(fail, both, refusedText, f.sendsTo[0].URL, f.link.probes[0].status)
 	}
 
-	// An overdue alert may have gone to another Alertmanager. If this one has an old copy, Prometheus may just be slow.
-	isCertain := len(f.sendsTo) == 1 && !f.linkHasWorked()
+	isCertain := f.getsAllAlerts() && !f.linkHasWorked() // with an old copy, Prometheus may just be slow
 
 	switch overdue := list(f.overdueAlerts()); {
 	case overdue == "":
@@ -77,6 +76,9 @@ func checkLoss(f *facts) []finding {
 // checkWeakSigns reports what a healthy setup can show too.
 func checkWeakSigns(f *facts) []finding {
 	switch overdue := list(f.overdueAlerts()); {
+	case overdue != "" && !f.getsAllAlerts():
+		return found(note, neither, "%s fires in Prometheus. The Alertmanager at %s lacks it, but another one may have it.",
+			overdue, f.routing.server)
 	case overdue != "":
 		return found(note, neither, lostText, overdue, f.routing.server)
 	case f.isRefused():
@@ -88,6 +90,10 @@ func checkWeakSigns(f *facts) []finding {
 		return nil
 	}
 }
+
+// getsAllAlerts reports whether no other Alertmanager can have got an alert instead. One address can stand for a
+// cluster, whose members do not share their alerts.
+func (f *facts) getsAllAlerts() bool { return len(f.sendsTo) == 1 && f.routing.unreadPeers == 0 }
 
 // hasSendErrors reports whether Prometheus has failed to send to each of its Alertmanagers, maybe long ago.
 func (f *facts) hasSendErrors() bool {

@@ -71,6 +71,11 @@ func lossRows() []row {
 		{"alert of another cluster", "? ? 0", "DiskFull fires", arrives(`cluster="b"`)},
 		{"lost alert", "? ? 0", "DiskFull fires.*manager-1.*clocks", asShipped},
 		{"lost alert with errors", "no no 1", "DiskFull fires", hadErrors},
+		{"another member may have the alert", "yes yes 0", "note route DiskFull fires.*another one may", inCluster},
+		{"cluster with errors", "? ? 0", "not checked route DiskFull fires", func(s *setup) {
+			inCluster(s)
+			hadErrors(s)
+		}},
 		{"one of two lacks an alert", "yes yes 0", "note route DiskFull fires", func(s *setup) {
 			hadErrors(s)
 			twoManagers(s)

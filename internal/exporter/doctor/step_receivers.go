@@ -33,6 +33,7 @@ func checkEnd(f *facts, end route, alert model.LabelSet, page pages) []finding {
 	kinds := f.routing.integrations(end.Receiver)
 	receiver := fmt.Sprintf("%s (%s)", end.Receiver, list(kinds))
 	ahead := f.routing.alertNames(func(other heldAlert) bool { return isLong(end.Interval) && end.groups(alert, other) })
+	refused := f.refusedBy(end.Receiver)
 
 	switch name := nameOf(alert); {
 	case len(kinds) == 0:
@@ -43,15 +44,29 @@ func checkEnd(f *facts, end route, alert model.LabelSet, page pages) []finding {
 	case len(ahead) > 0:
 		return found(fail, page, "%s would join the group of %s, and wait for a group_interval of %v. Set it to 5m.",
 			name, list(ahead), end.Interval)
-	case f.failsNow(end.Receiver):
-		return found(notChecked, page, "Notifications to the receiver %s are failing. Read the cause in Alertmanager's "+
-			"log, and correct the receiver's address, key or template.", receiver)
+	case len(refused) > 0:
+		return checkFailing(f, receiver, refused, page)
 	case len(end.timeIntervals()) > 0:
 		return found(notChecked, page, "The time interval %s can mute the route to %s. Check its times, or add a route "+
 			"without one.", list(end.timeIntervals()), receiver)
 	default:
 		return found(ok, neither, "%s goes to %s.", name, receiver)
 	}
+}
+
+// checkFailing reports a receiver that does not get these alerts.
+func checkFailing(f *facts, receiver string, refused []string, page pages) []finding {
+	text := "Notifications to the receiver %s are failing. Read the cause in Alertmanager's log, and correct the " +
+		"receiver's address, key or template."
+	if slices.Equal(refused, []string{testAlert}) {
+		text += " Only the test alert is refused, so its made-up deployment may be the cause."
+	}
+
+	if f.routing.unreadPeers > 0 { // one of them may deliver
+		return found(notChecked, page, text, receiver)
+	}
+
+	return found(fail, page, text, receiver)
 }
 
 // checkRisks names what could keep a page from a receiver, although nothing shows that it does.
@@ -76,15 +91,20 @@ func isLong(delay *model.Duration) bool {
 	return delay != nil && time.Duration(*delay) > 15*time.Minute
 }
 
-// failsNow reports whether an alert waits for the receiver, and none of its integrations delivers. Alertmanager counts
+// refusedBy names the alerts that wait for the receiver, if none of its integrations delivers. Alertmanager counts
 // failures only by kind. They are this receiver's if no other has that kind, or if not even the test alert got out.
-func (f *facts) failsNow(receiver string) bool {
-	waiting := f.routing.alertNames(func(a heldAlert) bool { return f.isDue(a, receiver) })
-
-	return len(waiting) > 0 && every(f.routing.integrations(receiver), func(kind string) bool {
+func (f *facts) refusedBy(receiver string) []string {
+	waiting := distinct(f.routing.alertNames(func(a heldAlert) bool { return f.isDue(a, receiver) }))
+	fails := func(kind string) bool {
 		return f.routing.count(kind) == 1 && f.failedLately(kind) ||
 			slices.Contains(waiting, testAlert) && f.neverWorked(kind)
-	})
+	}
+
+	if len(waiting) == 0 || !every(f.routing.integrations(receiver), fails) {
+		return nil
+	}
+
+	return waiting
 }
 
 // isDue reports whether Alertmanager must have tried to send the alert to the receiver.

@@ -45,7 +45,7 @@ func groupRows() []row {
 
 func failureRows() []row {
 	const (
-		failing = "not checked route Notifications to the receiver pager"
+		failing = `fail route Notifications to the receiver pager .*template\.\n`
 		risk    = `note route 4 of \d webhook`
 		test    = `alertname="BackgroundLeaderTest"`
 	)
@@ -66,7 +66,7 @@ func failureRows() []row {
 
 	return slices.Concat(from(failsOf(4), []row{
 		{"one of two webhooks fails", "yes yes 0", risk, func(s *setup) { s.hold("") }},
-		{"test fails", "? ? 0", failing, func(s *setup) { s.hold(test) }},
+		{"test fails", "no no 1", "fail route .*are failing.*made-up deployment", func(s *setup) { s.hold(test) }},
 		{"test goes elsewhere", "yes yes 0", risk, func(s *setup) { s.hold(test + `severity="warning"`) }},
 		{"test is sent, but tickets fail", "yes yes 0", risk, func(s *setup) {
 			failsOf(5)(s)
@@ -74,7 +74,13 @@ func failureRows() []row {
 			s.hold(test)
 		}},
 	}), from(onlyWebhook, []row{
-		{"only webhook fails", "? ? 0", failing, asShipped},
+		{"only webhook fails", "no no 1", failing, asShipped},
+		{"test fails beside another alert", "no no 1", failing, func(s *setup) { s.hold(test) }},
+		{"second receiver works", "yes yes 0", "goes to mail", func(s *setup) {
+			s.alertmanager("receivers: [{name: pager, webhook_configs: [{}]}, {name: mail, email_configs: [{}]}]")
+			s.routes("{receiver: pager, continue: true}, {receiver: mail}")
+			s.hold("")
+		}},
 		{"no notification yet", "yes yes 0", "", func(s *setup) { s.routing.metrics = nil }},
 		{"old failure", "yes yes 0", risk, func(s *setup) { s.routing.alerts = nil }},
 		{"muted alert", "yes yes 0", risk, func(s *setup) { s.routing.alerts[0].Status.State = "suppressed" }},
@@ -82,11 +88,15 @@ func failureRows() []row {
 		{"alert in its group_wait", "yes yes 0", risk, func(s *setup) {
 			s.routing.alerts[0].StartsAt = s.now.Add(-32 * time.Second)
 		}},
-		{"peer may deliver", "yes yes 0", risk, func(s *setup) { s.routing.unreadPeers = 1 }},
+		{"peer may deliver", "yes yes 0", risk, inCluster},
 		{"webhook has worked", "yes yes 0", risk, failsOf(5)},
-		{"webhook has stopped working", "? ? 0", failing, func(s *setup) {
+		{"webhook has stopped working", "no no 1", failing, func(s *setup) {
 			failsOf(5)(s)
 			scraped(s)
+		}},
+		{"scraped member fails, but its peer may deliver", "? ? 0", "not checked route .*are failing", func(s *setup) {
+			scraped(s)
+			inCluster(s)
 		}},
 		{"another Alertmanager fails", "yes yes 0", "", func(s *setup) {
 			s.routing.metrics = nil
