@@ -115,3 +115,27 @@ func TestLoopsOfOneNameDoNotHideEachOther(t *testing.T) {
 		})
 	})
 }
+
+// A pass takes time, but the next one is due at the next tick, and not a whole period after the end of this one.
+func TestWorkIsDueAtTheTickAfterASuccess(t *testing.T) {
+	for takes, want := range map[time.Duration]time.Duration{every / 3: 2 * every, every + every/3: 3 * every} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig()
+			start := time.Now()
+			r.elector.Lead()
+			r.ticker(t, func(ctx context.Context) error {
+				working, cancel := context.WithTimeout(ctx, takes)
+				defer cancel()
+				<-working.Done()
+				return nil
+			})
+
+			pass(every + takes)
+
+			due := r.family(t, "due_timestamp_seconds").GetMetric()[0].GetGauge().GetValue() - float64(start.Unix())
+			if due != want.Seconds() {
+				t.Errorf("after a pass of %v, the next is due at %v s, want %v", takes, due, want)
+			}
+		})
+	}
+}

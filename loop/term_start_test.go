@@ -113,3 +113,30 @@ func TestTermThatBeginsWithATickHasOnePass(t *testing.T) {
 		})
 	}
 }
+
+// T16: The failures end with the term, as the error of the probe does. They do not last until the next tick.
+func TestFailuresEndWithTheTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig()
+		cfg := r.config()
+		cfg.AtTermStart = true
+		ticker, err := loop.NewTicker(cfg, func(context.Context) error { return errBroken })
+		if err != nil {
+			t.Fatal(err)
+		}
+		requireFailures := func(when string, want float64) {
+			t.Helper()
+			pass(time.Second)
+			if got := r.family(t, "consecutive_failures").GetMetric()[0].GetGauge().GetValue(); got != want {
+				t.Errorf("%v failures %s, want %v", got, when, want)
+			}
+		}
+
+		r.elector.Lead()
+		r.run(t, ticker.Run)
+		requireFailures("in the term", 1)
+
+		r.elector.Lose()
+		requireFailures("after the term", 0)
+	})
+}

@@ -246,6 +246,27 @@ func TestPanicAfterLostTermIsLogged(t *testing.T) {
 	})
 }
 
+// T6: A stop excuses the error of a pass, but not its panic.
+func TestPanicDuringAStopIsAFailedTick(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig()
+		r.elector.Lead()
+		ticker := r.ticker(t, func(ctx context.Context) error {
+			<-ctx.Done()
+			panic("boom")
+		})
+		pass(every)
+
+		r.stop()
+		<-r.returned
+
+		r.requireTicks(t, 0, 0, 1, 0)
+		if err := ticker.Ready(t.Context()); err == nil || len(r.logs.With("WARN background loop tick failed")) != 1 {
+			t.Errorf("Ready = %v, log %q; want the panic in both", err, r.logs.With(""))
+		}
+	})
+}
+
 // T7: Run and Boot return an error while another call is active. Run may be called again after it has returned.
 func TestTickerRejectsConcurrentCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
