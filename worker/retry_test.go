@@ -67,3 +67,54 @@ func TestExhaustedWorkerRecoversWhenRetried(t *testing.T) {
 		})
 	}
 }
+
+// W10: The cause can change during an outage, so Ready names the failure of the latest retry.
+func TestReadyNamesTheLatestFailureOfARetriedWorker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		errLater := errors.New("the password is wrong")
+		firstRetry := time.Now().Add(time.Minute)
+		s := newSupervised(t, worker.Config{Restarts: -1, RetryExhausted: time.Minute})
+		s.add(t, "consumer", func(context.Context) error {
+			if time.Now().Before(firstRetry) {
+				return errBroken
+			}
+			return errLater
+		})
+		s.run(t)
+
+		pass(time.Second)
+		if err := s.Ready(t.Context()); !errors.Is(err, errBroken) {
+			t.Errorf("before the retry: Ready = %v, want %v", err, errBroken)
+		}
+
+		pass(time.Minute)
+		if err := s.Ready(t.Context()); !errors.Is(err, errLater) {
+			t.Errorf("after the retry: Ready = %v, want %v", err, errLater)
+		}
+	})
+}
+
+// W10: A retry that returns nil only because it was stopped has not recovered.
+func TestStopDuringARetryIsNoRecovery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		firstRetry := time.Now().Add(time.Minute)
+		s := newSupervised(t, worker.Config{Restarts: -1, RetryExhausted: time.Minute})
+		s.add(t, "consumer", func(ctx context.Context) error {
+			if time.Now().Before(firstRetry) {
+				return errBroken
+			}
+			<-ctx.Done()
+			return nil
+		})
+		s.run(t)
+		pass(time.Minute + time.Second)
+		s.requireMetrics(t, "consumer", 1, 1, 0)
+
+		s.stop()
+		<-s.returned
+
+		if err := s.Ready(t.Context()); !errors.Is(err, errBroken) || len(s.logs.With("recovered")) > 0 {
+			t.Errorf("Ready = %v, log %q; want the worker still exhausted", err, s.logs.With(""))
+		}
+	})
+}
