@@ -12,7 +12,7 @@ import (
 type call struct {
 	mu        sync.Mutex // guards the fields below
 	batches   map[*span]struct{}
-	termEnded time.Time // zero during the term
+	afterTerm span // begins when the term ends
 }
 
 type callKey struct{}
@@ -21,8 +21,8 @@ type callKey struct{}
 // another replica may do the same work. Watch then shows it as a running pass, and logs one warning after a minute.
 func (r Runner) Watch(term context.Context, run func(context.Context) error) error {
 	c := &call{batches: map[*span]struct{}{}}
-	r.setCall(c)
-	defer r.setCall(nil)
+	r.beginCall(c)
+	defer r.endCall()
 
 	returned := make(chan struct{})
 	defer close(returned)
@@ -36,20 +36,13 @@ func (r Runner) Watch(term context.Context, run func(context.Context) error) err
 	return run(context.WithValue(r.Named(term), callKey{}, c))
 }
 
-// setCall sets the running call of a self-paced loop, or nil if there is none.
-func (m *Metrics) setCall(c *call) {
-	m.set(func() {
-		m.call = c
-		m.state.isRunning = c != nil
-	})
-}
-
 func (c *call) endTerm() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.termEnded = time.Now()
+	c.afterTerm = span{started: time.Now()}
 }
 
+// warnIfLate logs a warning unless the function returns within minPatience.
 func (r Runner) warnIfLate(term context.Context, returned <-chan struct{}) {
 	patience := time.NewTimer(minPatience)
 	defer patience.Stop()
@@ -92,16 +85,17 @@ func (c *call) endBatch(batch *span) {
 	delete(c.batches, batch)
 }
 
-// pass returns the part of the call that stalls first. It is zero if the call is in its term and has no batch.
-func (c *call) pass() span {
+// firstToStall returns the part of the call that stalls first. There is none while the call is in its term and has no
+// batch.
+func (c *call) firstToStall() span {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	first := span{started: c.termEnded}
+	first := c.afterTerm
 	for batch := range c.batches {
 		candidate := *batch
-		if !c.termEnded.IsZero() {
-			candidate.timeout = 0 // no deadline entitles a batch to outlast its term
+		if c.afterTerm.hasBegun() {
+			candidate.timeout = 0 // No deadline entitles a batch to outlast its term.
 		}
 		if candidate.stallsBefore(first) {
 			first = candidate

@@ -16,24 +16,47 @@ const (
 	resultOK    = "ok"
 	resultError = "error"
 	resultPanic = "panic"
-	resultLost  = "lost" // the term ended during the pass, or the loop was stopped and the pass failed
+	resultLost  = "lost" // The term ended during the pass, or the loop was stopped and the pass failed.
 )
 
-// Metrics are the series of one loop, in metrics that all loops of a Registerer share.
+// Metrics are the series of one loop, in metrics that all loops of a Registerer share. They are safe for concurrent
+// use.
 type Metrics struct {
 	loop     string
 	ticks    *prometheus.CounterVec
 	duration *prometheus.HistogramVec
 	missed   *prometheus.CounterVec
 	gauges   *gauges
-	state    state // guarded by gauges.mu
-	call     *call // guarded by gauges.mu; nil unless the function of a self-paced loop runs
+
+	// gauges.mu guards these fields.
+	state state
+	call  *call // only while the function of a self-paced loop runs
 }
 
 // Register registers the metrics, or returns those that reg already has. It creates the series of the loop. A nil reg
 // registers nothing. It logs a warning if reg already has a loop of that name.
 func Register(reg prometheus.Registerer, loop string, logger *slog.Logger) (*Metrics, error) {
-	m := &Metrics{
+	m := newMetrics(loop)
+	err := errors.Join(
+		metric.Share(reg, &m.ticks),
+		metric.Share(reg, &m.duration),
+		metric.Share(reg, &m.missed),
+		metric.Share(reg, &m.gauges),
+	)
+	if err != nil {
+		return nil, err
+	}
+
+	wasTaken := m.gauges.add(m)
+	if wasTaken {
+		logger.WarnContext(context.Background(), "background loops share a name", slog.String("loop", loop),
+			slog.String("hint", "they share their metrics, so an alert cannot say which of them has failed"))
+	}
+	return m, nil
+}
+
+func newMetrics(loop string) *Metrics {
+	return &Metrics{
 		loop: loop,
 		ticks: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "plexsphere_background_loop_ticks_total",
@@ -50,16 +73,6 @@ func Register(reg prometheus.Registerer, loop string, logger *slog.Logger) (*Met
 		}, []string{"loop"}),
 		gauges: newGauges(),
 	}
-	err := errors.Join(metric.Share(reg, &m.ticks), metric.Share(reg, &m.duration), metric.Share(reg, &m.missed),
-		metric.Share(reg, &m.gauges))
-	if err != nil {
-		return nil, err
-	}
-	if m.gauges.add(m) {
-		logger.WarnContext(context.Background(), "background loops share a name", slog.String("loop", loop),
-			slog.String("hint", "they share their metrics, so an alert cannot say which of them has failed"))
-	}
-	return m, nil
 }
 
 // AddPasses creates the series of a loop that has passes. A duration that is not positive has no series.
@@ -68,31 +81,88 @@ func (m *Metrics) AddPasses(interval, timeout time.Duration, due Due) {
 		m.ticks.WithLabelValues(m.loop, result)
 	}
 	m.duration.WithLabelValues(m.loop)
-	m.set(func() { m.state.interval, m.state.timeout, m.state.dueFunc = interval, timeout, due })
+
+	m.set(func() {
+		m.state.pacing = timed
+		m.state.interval = interval
+		m.state.latest.timeout = timeout
+		m.state.askDue = due
+	})
 }
 
-// AddFirstDue creates the series of a scheduled job that no leader may have had yet.
-func (m *Metrics) AddFirstDue(due Due) { m.set(func() { m.state.firstDueFunc = due }) }
+// AddFirstDue creates the series of a scheduled job that no leader may have had yet. Call it after AddPasses.
+func (m *Metrics) AddFirstDue(due Due) {
+	m.set(func() { m.state.askFirstDue = due })
+}
 
-// Begin shows a running pass until end is called.
-func (m *Metrics) Begin() (end func()) {
+// Activate counts the loop among those of its name until deactivate is called.
+func (m *Metrics) Activate() (deactivate func()) {
+	m.gauges.activate(m)
+	return func() { m.gauges.deactivate(m) }
+}
+
+// beginPass shows a running pass until endPass is called.
+func (m *Metrics) beginPass() {
 	m.set(func() {
 		m.state.isRunning = true
-		m.state.started = time.Now()
+		m.state.latest.started = time.Now()
 	})
-	return func() { m.set(func() { m.state.isRunning = false }) }
 }
 
-// Succeeded sets the time of the last success.
+func (m *Metrics) endPass() {
+	m.set(func() { m.state.isRunning = false })
+}
+
+// beginCall shows that the function of a self-paced loop runs, until endCall is called.
+func (m *Metrics) beginCall(c *call) {
+	m.set(func() {
+		m.call = c
+		m.state.isRunning = true
+	})
+}
+
+func (m *Metrics) endCall() {
+	m.set(func() {
+		m.call = nil
+		m.state.isRunning = false
+	})
+}
+
+// Succeeded sets the time of the last success, which ends the failures in a row.
 func (m *Metrics) Succeeded(at time.Time) {
-	m.set(func() { m.state.lastSuccess, m.state.failures = at, 0 })
+	m.set(func() {
+		m.state.lastSuccess = at
+		m.state.failures = 0
+	})
+}
+
+func (m *Metrics) addFailure() {
+	m.set(func() { m.state.failures++ })
+}
+
+// SetFailures sets the number of failures in a row.
+func (m *Metrics) SetFailures(n int) {
+	m.set(func() { m.state.failures = n })
 }
 
 // NotDue records that this replica has no work left, so its earlier failures no longer count.
 func (m *Metrics) NotDue() { m.SetFailures(0) }
 
-// SetFailures sets the number of failures in a row.
-func (m *Metrics) SetFailures(n int) { m.set(func() { m.state.failures = n }) }
-
 // Missed counts due times without a run of their own.
 func (m *Metrics) Missed(n int64) { m.missed.WithLabelValues(m.loop).Add(float64(n)) }
+
+// set changes the state of the loop while it holds gauges.mu.
+func (m *Metrics) set(change func()) {
+	m.gauges.mu.Lock()
+	defer m.gauges.mu.Unlock()
+	change()
+}
+
+// stateLocked returns a copy of the loop's state. The caller holds gauges.mu.
+func (m *Metrics) stateLocked() state {
+	s := m.state
+	if m.call != nil {
+		s.latest = m.call.firstToStall()
+	}
+	return s
+}

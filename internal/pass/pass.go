@@ -1,4 +1,9 @@
 // Package pass runs, logs and measures the passes of loops and scheduled jobs.
+//
+// A pass is one call of the application's function. [Runner.Call] runs it, and [Runner.End] counts its [Outcome]. These
+// are two steps, because only the caller knows whether the term has lasted, and whether the result was recorded.
+//
+// A self-paced loop has no passes, because its function may run for a whole term. It uses [Runner.Watch] instead.
 package pass
 
 import (
@@ -31,30 +36,53 @@ func (r Runner) Named(ctx context.Context) context.Context {
 	return termctx.WithWork(ctx, r.loop, r.Logger)
 }
 
-// Call runs one pass. It logs a panic and returns it as an error.
+// Call runs one pass, whose outcome is Succeeded, Failed or Panicked. It logs a panic and returns it as an error.
 func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (Outcome, error) {
-	defer r.Begin()()
-	patience := max(min(max(r.Every, minPatience), maxPatience), r.Timeout)
-	warning := time.AfterFunc(patience, func() {
+	r.beginPass()
+	defer r.endPass()
+
+	warning := r.warnIfSlow(ctx)
+	defer warning.Stop()
+
+	limited, cancel := r.withTimeout(ctx)
+	defer cancel()
+
+	panicked, err := catch.Call(func() error { return pass(r.Named(limited)) })
+	switch {
+	case panicked != nil:
+		return Panicked, r.reportPanic(ctx, panicked)
+	case err == nil:
+		return Succeeded, nil
+	case limited.Err() != nil && ctx.Err() == nil:
+		return Failed, fmt.Errorf("not finished within Config.Timeout of %v: %w", r.Timeout, err)
+	default:
+		return Failed, err
+	}
+}
+
+// warnIfSlow logs that the pass may hang, unless the timer is stopped first. A pass within its Timeout is not slow.
+func (r Runner) warnIfSlow(ctx context.Context) *time.Timer {
+	patience := min(max(r.Every, minPatience), maxPatience)
+	patience = max(patience, r.Timeout)
+
+	return time.AfterFunc(patience, func() {
 		r.Logger.WarnContext(ctx, "background loop tick is still running", slog.String("loop", r.loop),
 			slog.Duration("after", patience))
 	})
-	defer warning.Stop()
-	limited, cancel := ctx, context.CancelFunc(func() {})
-	if r.Timeout > 0 {
-		limited, cancel = context.WithTimeout(ctx, r.Timeout)
+}
+
+func (r Runner) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if r.Timeout <= 0 {
+		return ctx, func() {}
 	}
-	defer cancel()
-	p, err := catch.Call(func() error { return pass(r.Named(limited)) })
-	if err != nil && limited.Err() != nil && ctx.Err() == nil {
-		err = fmt.Errorf("not finished within Config.Timeout of %v: %w", r.Timeout, err)
-	}
-	if p == nil {
-		return Succeeded.WithError(err), err
-	}
+	return context.WithTimeout(ctx, r.Timeout)
+}
+
+// reportPanic logs the panic with its stack, and returns an error without the stack.
+func (r Runner) reportPanic(ctx context.Context, panicked *catch.Panic) error {
 	r.Logger.ErrorContext(ctx, "background loop tick panicked", slog.String("loop", r.loop),
-		slog.Any("panic", p.Value), slog.String("stack", string(p.Stack)))
-	return Panicked, fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", r.loop, p.Value)
+		slog.Any("panic", panicked.Value), slog.String("stack", string(panicked.Stack)))
+	return fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", r.loop, panicked.Value)
 }
 
 // End counts a pass. It logs err unless the pass was lost.
@@ -63,7 +91,7 @@ func (r Runner) End(ctx context.Context, took time.Duration, outcome Outcome, er
 	case Succeeded:
 		r.Succeeded(time.Now())
 	case Failed, Panicked, PanickedAndLost:
-		r.set(func() { r.state.failures++ })
+		r.addFailure()
 		termctx.From(ctx).NoteFailure()
 	case Lost: // The pass neither adds to the failures in a row nor ends them.
 	}
