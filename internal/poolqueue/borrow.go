@@ -12,7 +12,8 @@ import (
 const (
 	// The first connection may be the pool's last, so it is held only for a while. Where requests are slow, connections
 	// come back far apart. So the hold is half of the wait for the first connection, within these limits.
-	shortestHold, longestHold = 10 * time.Millisecond, time.Second
+	shortestHold = 10 * time.Millisecond
+	longestHold  = time.Second
 
 	// restsPerHold leaves the last connection to the service for most of the time.
 	restsPerHold = 4
@@ -21,67 +22,117 @@ const (
 	answerWithin = 5 * time.Second
 )
 
+// verdict says whether work may begin.
+type verdict struct {
+	isGranted bool
+	rest      time.Duration // after a refusal, the time until the next try
+}
+
+func granted() verdict { return verdict{isGranted: true} }
+
+func refusedFor(rest time.Duration) verdict { return verdict{rest: rest} }
+
 // borrow asks the pool for several connections together. If it has need() of them at the same moment, it returns them.
-// Otherwise it gives them back, and returns how long to rest.
+// Otherwise it gives them back, and says how long to rest. It calls need again at each step, because other work can
+// come or go meanwhile.
 //
 // A request that fails counts as granted, even after the hold. The work then runs on a connection that the pool has, or
 // meets the error itself and reports it.
 //
 // The end of the hold cancels no request, because pgx closes a connection whose hook fails. A request ends only after
 // answerWithin. If the pool is full then, it is made again, and so moves to the end of the pool's queue.
-func borrow(ctx context.Context, pool *pgxpool.Pool, need func() int) (conns []*Conn, rest time.Duration) {
-	begin, asked := time.Now(), need()
-	if asked == 0 {
-		return nil, 0
+func borrow(ctx context.Context, pool *pgxpool.Pool, need func() int) ([]*Conn, verdict) {
+	begin := time.Now()
+	count := need()
+	if count == 0 {
+		return nil, granted()
 	}
-	answers := make(chan *Conn, asked)
-	for range asked {
-		go ask(ctx, pool, answers)
+
+	requests := sendRequests(ctx, pool, count)
+	requests.awaitFirst()
+
+	hold := min(max(time.Since(begin)/2, shortestHold), longestHold)
+	requests.awaitEnough(need, hold)
+
+	if requests.answered >= need() {
+		go requests.releaseLate() // Some are still open if other work has left meanwhile.
+		return requests.lent, granted()
 	}
-	conns = appendLent(conns, <-answers)
-	pending, hold := asked-1, min(max(time.Since(begin)/2, shortestHold), longestHold)
+
+	release(requests.lent)
+	failed := requests.releaseLate() // Without this wait, each try would begin another login.
+	if failed > 0 && requests.answered+failed >= need() {
+		return nil, granted()
+	}
+	return nil, refusedFor(restsPerHold * hold)
+}
+
+// requests are those that one call of borrow has sent to the pool.
+type requests struct {
+	answers  chan answer
+	sent     int
+	answered int     // until the end of the hold, failures included
+	lent     []*Conn // until the end of the hold
+}
+
+// answer is the result of one request.
+type answer struct {
+	conn      *Conn
+	hasFailed bool // by an error, or by a panic of the pool's hooks
+}
+
+func sendRequests(ctx context.Context, pool *pgxpool.Pool, count int) *requests {
+	answers := make(chan answer, count)
+	for range count {
+		go func() { answers <- ask(ctx, pool) }()
+	}
+	return &requests{answers: answers, sent: count}
+}
+
+// ask drops the cause of a failure, because the work meets it again if it lasts.
+func ask(ctx context.Context, pool *pgxpool.Pool) answer {
+	var conn *Conn
+	_, _ = catch.Call(func() error {
+		conn, _ = acquireWithin(ctx, pool, answerWithin)
+		return nil
+	})
+	return answer{conn: conn, hasFailed: conn == nil}
+}
+
+// awaitFirst needs no limit, because no connection is held yet.
+func (r *requests) awaitFirst() { r.accept(<-r.answers) }
+
+// awaitEnough waits until need() requests are answered, but at most for hold.
+func (r *requests) awaitEnough(need func() int, hold time.Duration) {
 	timer := time.NewTimer(hold)
 	defer timer.Stop()
-	for isOver := false; !isOver && asked-pending < need(); {
+
+	for r.answered < need() {
 		select {
-		case conn := <-answers:
-			conns, pending = appendLent(conns, conn), pending-1
+		case a := <-r.answers:
+			r.accept(a)
 		case <-timer.C:
-			isOver = true
+			return
 		}
 	}
-	if asked-pending >= need() {
-		go releaseAnswers(answers, pending) // there are some if other work has left meanwhile
-		return conns, 0
-	}
-	release(conns)
-	// Without this wait, each try would begin another login.
-	if failed := releaseAnswers(answers, pending); failed > 0 && asked-pending+failed >= need() {
-		return nil, 0
-	}
-	return nil, restsPerHold * hold
 }
 
-// ask sends a connection, or nil after an error or a panic of the pool's hooks.
-func ask(ctx context.Context, pool *pgxpool.Pool, answers chan<- *Conn) {
-	var conn *Conn
-	_, _ = catch.Call(func() error { conn, _ = acquireWithin(ctx, pool, answerWithin); return nil })
-	answers <- conn
-}
-
-func appendLent(conns []*Conn, conn *Conn) []*Conn {
-	if conn == nil {
-		return conns
+func (r *requests) accept(a answer) {
+	r.answered++
+	if !a.hasFailed {
+		r.lent = append(r.lent, a.conn)
 	}
-	return append(conns, conn)
 }
 
-func releaseAnswers(answers <-chan *Conn, count int) (failed int) {
-	for range count {
-		if conn := <-answers; conn != nil {
-			conn.Release(0)
-		} else {
+// releaseLate waits for the requests that are still open, and gives their connections back at once. It returns how many
+// of them have failed.
+func (r *requests) releaseLate() (failed int) {
+	for range r.sent - r.answered {
+		late := <-r.answers
+		if late.hasFailed {
 			failed++
+		} else {
+			late.conn.Release(0)
 		}
 	}
 	return failed

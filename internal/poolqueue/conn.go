@@ -6,39 +6,43 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 // ErrNoAnswer says that a limit for the database has passed.
 var ErrNoAnswer = errors.New("no answer from the database")
 
+// longestLimit is as far as acquireWithin doubles its limit.
+const longestLimit = time.Minute
+
 // Conn is a connection that was borrowed from Pool.
 type Conn struct {
 	*pgxpool.Conn
-	Pool     *pgxpool.Pool
-	keptBy   *Slot  // see [Slot.Keep]
-	recordIn *queue // nil unless the connection is that of a record
+	Pool *pgxpool.Pool
+
+	keptBy   *Slot  // set by [Slot.Keep]
+	recordIn *queue // set by [AcquireForRecord]
 }
 
-// acquireWithin has a limit for the pool's login or ping, which may never be answered. While the pool is full, it goes
-// on waiting.
+// acquireWithin has a limit for the pool's login or ping, which may never be answered. A full pool is no failure, so it
+// then asks again with twice the limit.
 func acquireWithin(ctx context.Context, pool *pgxpool.Pool, limit time.Duration) (*Conn, error) {
-	for ; ; limit = min(2*limit, time.Minute) {
+	for {
 		limited, cancel := context.WithTimeout(ctx, limit)
 		conn, err := acquire(limited, pool)
 		isLate := limited.Err() != nil && ctx.Err() == nil
-		if cancel(); err == nil || !isLate {
+		cancel()
+
+		if err == nil || !isLate {
 			return conn, err
 		}
 		if !isFull(pool) {
 			return nil, fmt.Errorf("%w: %w", err, ErrNoAnswer)
 		}
-	}
-}
 
-func isFull(pool *pgxpool.Pool) bool {
-	stat := pool.Stat()
-	return stat.AcquiredConns() >= stat.MaxConns()
+		limit = min(2*limit, longestLimit)
+	}
 }
 
 func acquire(ctx context.Context, pool *pgxpool.Pool) (*Conn, error) {
@@ -49,29 +53,50 @@ func acquire(ctx context.Context, pool *pgxpool.Pool) (*Conn, error) {
 	return &Conn{Conn: lent, Pool: pool}, nil
 }
 
-// Release returns the connection to its pool. If pgx has given it up and the server does not answer, the pool would
-// count it for 15 seconds. So Release takes it out after grace.
+func isFull(pool *pgxpool.Pool) bool {
+	stat := pool.Stat()
+	return stat.AcquiredConns() >= stat.MaxConns()
+}
+
+// Release returns the connection to its pool, or to its slot after [Slot.Keep]. If pgx has given the connection up,
+// Release waits at most grace for the server.
 func (c *Conn) Release(grace time.Duration) {
 	if q := c.recordIn; q != nil {
-		q.runningRecords.Add(-1) // first, because the next record may get this connection
+		q.runningRecords.Add(-1) // This comes first, because the next record may get this connection.
 		defer q.recordEnded.notify()
 	}
-	conn := c.Conn.Conn()
-	if c.keptBy != nil && !conn.IsClosed() && !conn.PgConn().IsBusy() && conn.PgConn().TxStatus() == 'I' {
+
+	session := c.Conn.Conn().PgConn()
+	switch {
+	case session.IsClosed():
+		c.releaseClosed(session, grace)
+	case c.keptBy != nil && isIdle(session):
 		c.keptBy.kept = &Conn{Conn: c.Conn, Pool: c.Pool}
-		return
-	}
-	if !conn.IsClosed() {
+	default:
 		c.Conn.Release()
-		return
 	}
+}
+
+// isIdle reports whether the session has neither a running statement nor an open transaction.
+func isIdle(session *pgconn.PgConn) bool {
+	const outsideTransaction = 'I'
+	return !session.IsBusy() && session.TxStatus() == outsideTransaction
+}
+
+// releaseClosed frees the place of a connection that pgx has given up. If the server does not answer, the pool would
+// count the connection for 15 seconds. So releaseClosed takes it out of the pool after grace.
+func (c *Conn) releaseClosed(session *pgconn.PgConn, grace time.Duration) {
 	timer := time.NewTimer(grace)
 	defer timer.Stop()
+
 	select {
-	case <-conn.PgConn().CleanupDone():
+	case <-session.CleanupDone():
 		c.Conn.Release()
 	case <-timer.C:
-		if taken, beforeClose := c.Hijack(), c.Pool.Config().BeforeClose; beforeClose != nil {
+		taken := c.Hijack()
+
+		// The pool does not call its hook for a connection that was taken out.
+		if beforeClose := c.Pool.Config().BeforeClose; beforeClose != nil {
 			beforeClose(taken)
 		}
 	}

@@ -24,29 +24,31 @@ import (
 
 // queue is the state of one pool. It does not refer to the pool, so a closed pool can be collected.
 type queue struct {
-	heads [kinds]semaphore    // one permit each, for whoever gets the next slot of that kind
-	slots [kinds]atomic.Int32 // that are given
-	left  signal              // a slot was given up
+	heads    [kinds]semaphore    // Each has one permit, for whoever gets the next slot of that kind.
+	given    [kinds]atomic.Int32 // counts the slots of each kind that have not been left
+	slotLeft signal
 
-	waitingRecords semaphore
+	waitingRecords semaphore // has a permit for each connection of the pool
 	runningRecords atomic.Int32
 	recordEnded    signal
 
-	mu     sync.Mutex // guards warned
-	warned time.Time
+	warnings warnings
 }
 
-// queues has the *queue of each weak.Pointer to a pool.
+// queues maps a weak.Pointer to a pool to its *queue.
 var queues sync.Map //nolint:gochecknoglobals // the users of a queue have nothing in common but their pool
 
+// queueOf returns the queue of the pool. It creates one at the first call, which lasts until the pool is collected.
 func queueOf(pool *pgxpool.Pool) *queue {
 	key := weak.Make(pool)
 	value, exists := queues.Load(key)
 	if !exists {
-		if value, exists = queues.LoadOrStore(key, newQueue(pool.Stat().MaxConns())); !exists {
+		value, exists = queues.LoadOrStore(key, newQueue(pool.Stat().MaxConns()))
+		if !exists { // Otherwise another goroutine was quicker, and has added the cleanup.
 			runtime.AddCleanup(pool, queues.Delete, any(key))
 		}
 	}
+
 	q, _ := value.(*queue)
 	return q
 }
@@ -54,13 +56,13 @@ func queueOf(pool *pgxpool.Pool) *queue {
 func newQueue(maxConns int32) *queue {
 	return &queue{
 		heads:          [kinds]semaphore{make(semaphore, 1), make(semaphore, 1)},
-		left:           make(signal, 1),
+		slotLeft:       make(signal, 1),
 		waitingRecords: make(semaphore, maxConns),
 		recordEnded:    make(signal, 1),
 	}
 }
 
-// semaphore serves in the order of arrival.
+// semaphore gives its permits in the order of arrival.
 type semaphore chan struct{}
 
 // acquire waits for a permit. It returns false if ctx ends first.
@@ -89,6 +91,7 @@ func (s signal) notify() {
 func (s signal) await(ctx context.Context, d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
+
 	select {
 	case <-s:
 	case <-timer.C:

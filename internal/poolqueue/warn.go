@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,46 +13,102 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
-// warnEvery is the shortest time between two warnings about one pool, however much work waits for it.
-const warnEvery = 5 * time.Minute
+const (
+	// defaultPatience stands in for the check interval where there is no elector to ask.
+	defaultPatience = 5 * time.Second
+
+	// warnEvery is the shortest time between two warnings about one pool, however much work waits for it.
+	warnEvery = 5 * time.Minute
+)
+
+// lender is a pool, or a type that wraps one.
+type lender = interface{ Stat() *pgxpool.Stat }
+
+// wait is one wait for a connection.
+type wait struct {
+	db       lender
+	term     *termctx.Term
+	begin    time.Time
+	patience time.Duration
+	isOver   atomic.Bool
+}
 
 // WarnOfWait logs that work waits for a connection, unless stop is called within a check interval. One line covers all
 // that wait at that moment, and a later wait gets the next one that is allowed. A type that wraps a pool shares the
 // warnings of the elector's pool.
-func WarnOfWait(ctx context.Context, db interface{ Stat() *pgxpool.Stat }) (stop func()) {
-	t := cmp.Or(termctx.From(ctx), &termctx.Term{}) // a boot pass or a standby has no term
-	patience, begin := cmp.Or(t.Interval, 5*time.Second), time.Now()
-	var isOver atomic.Bool
-	var warnIfWaiting func()
-	warnIfWaiting = func() {
-		pool, _ := db.(*pgxpool.Pool)
-		switch pool = cmp.Or(pool, t.Pool); {
-		case isOver.Load(), pool != nil && queueOf(pool).hasWarnedSince(begin):
-		case pool != nil && !queueOf(pool).mayWarn():
-			time.AfterFunc(patience, warnIfWaiting)
-		default:
-			stat := db.Stat()
-			t.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection",
-				slog.Duration("after", time.Since(begin).Truncate(patience)),
-				slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
-		}
+func WarnOfWait(ctx context.Context, db lender) (stop func()) {
+	term := cmp.Or(termctx.From(ctx), &termctx.Term{}) // A boot pass or a standby has no term.
+	w := &wait{db: db, term: term, begin: time.Now(), patience: cmp.Or(term.Interval, defaultPatience)}
+	timer := w.checkLater(ctx)
+
+	return func() {
+		w.isOver.Store(true) // This also ends the later checks, which have timers of their own.
+		timer.Stop()
 	}
-	timer := time.AfterFunc(patience, warnIfWaiting)
-	return func() { isOver.Store(true); timer.Stop() }
 }
 
-func (q *queue) hasWarnedSince(t time.Time) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.warned.After(t)
+func (w *wait) checkLater(ctx context.Context) *time.Timer {
+	return time.AfterFunc(w.patience, func() { w.check(ctx) })
 }
 
-func (q *queue) mayWarn() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if time.Since(q.warned) < warnEvery {
-		return false
+// check logs the wait if it still lasts, and if the pool's warnings allow it.
+func (w *wait) check(ctx context.Context) {
+	if w.isOver.Load() {
+		return
 	}
-	q.warned = time.Now()
-	return true
+
+	switch w.claimWarning() {
+	case warnNow:
+		w.log(ctx)
+	case warnLater:
+		w.checkLater(ctx)
+	case alreadyWarned:
+	}
+}
+
+func (w *wait) claimWarning() warningTurn {
+	pool, _ := w.db.(*pgxpool.Pool)
+	pool = cmp.Or(pool, w.term.Pool)
+	if pool == nil {
+		return warnNow // Without a pool, there is no queue that remembers earlier warnings.
+	}
+	return queueOf(pool).warnings.claim(w.begin)
+}
+
+func (w *wait) log(ctx context.Context) {
+	stat := w.db.Stat()
+	w.term.LoggerFor(ctx).WarnContext(ctx, "background work waits for a connection",
+		slog.Duration("after", time.Since(w.begin).Truncate(w.patience)),
+		slog.Int("in_use", int(stat.AcquiredConns())), slog.Int("max_conns", int(stat.MaxConns())))
+}
+
+// warnings spaces the warnings about one pool.
+type warnings struct {
+	mu   sync.Mutex // guards last
+	last time.Time
+}
+
+// warningTurn says whether a wait may be logged.
+type warningTurn int
+
+const (
+	warnNow       warningTurn = iota
+	warnLater                 // The last line is too recent, but it was written before this wait began.
+	alreadyWarned             // A line was written during this wait, and covers it.
+)
+
+// claim decides about a wait that has lasted since begin. After warnNow, the caller must write the line.
+func (w *warnings) claim(begin time.Time) warningTurn {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	switch {
+	case w.last.After(begin):
+		return alreadyWarned
+	case time.Since(w.last) < warnEvery:
+		return warnLater
+	default:
+		w.last = time.Now()
+		return warnNow
+	}
 }
