@@ -60,8 +60,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// validate returns all missing fields as one error.
-func (c Config) validate(isNil bool) error {
+// validate returns one error for all that is missing: fields of c, and the function of the loop.
+func (c Config) validate(run func(context.Context) error) error {
 	var problems []error
 	if c.Name == "" || !utf8.ValidString(c.Name) {
 		problems = append(problems, fmt.Errorf("Config.Name %q is empty or not UTF-8", c.Name))
@@ -69,8 +69,9 @@ func (c Config) validate(isNil bool) error {
 	if pass.IsNil(c.Leader) {
 		problems = append(problems, errors.New("Config.Leader is nil"))
 	}
-	if isNil {
+	if run == nil {
 		problems = append(problems, errors.New("the function is nil"))
 	}
+
 	return errors.Join(problems...)
 }

@@ -14,24 +14,27 @@ import (
 
 // WhileLeader calls a long-running function once per term, while its replica leads. Create one with [NewWhileLeader].
 type WhileLeader struct {
-	config  Config
-	run     func(ctx context.Context) error
-	metrics *pass.Metrics
-	busy    atomic.Bool // Run is active
+	config Config
+	run    func(ctx context.Context) error
+	runner pass.Runner
+	busy   atomic.Bool // Run is active
 }
 
 // NewWhileLeader returns a [WhileLeader] that calls run in each term. It returns an error if the Config has no Name or
 // Leader, if run is nil, or if the Registerer refuses a metric or already has a different one with the same name.
 func NewWhileLeader(cfg Config, run func(ctx context.Context) error) (*WhileLeader, error) {
 	cfg = cfg.withDefaults()
-	if err := cfg.validate(run == nil); err != nil {
+	if err := cfg.validate(run); err != nil {
 		return nil, fmt.Errorf("loop: new while-leader %q: %w", cfg.Name, err)
 	}
+
 	metrics, err := pass.Register(cfg.Registerer, cfg.Name, cfg.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("loop: new while-leader %q: %w", cfg.Name, err)
 	}
-	return &WhileLeader{config: cfg, run: run, metrics: metrics}, nil
+
+	runner := pass.Runner{Metrics: metrics, Logger: cfg.Logger}
+	return &WhileLeader{config: cfg, run: run, runner: runner}, nil
 }
 
 // Run calls the function once in each term of this replica, until ctx ends. It then returns nil. The function's context
@@ -51,12 +54,16 @@ func (w *WhileLeader) Run(ctx context.Context) error {
 		return fmt.Errorf("loop: run %q: Run is already active", w.config.Name)
 	}
 	defer w.busy.Store(false)
-	defer w.metrics.Activate()()
+
+	deactivate := w.runner.Activate()
+	defer deactivate()
+
 	for {
 		term, cancel, err := w.config.Leader.Wait(ctx)
 		if err != nil {
-			return nil // ctx has ended
+			return nil // Wait fails only when ctx has ended.
 		}
+
 		err = w.lead(ctx, term)
 		cancel()
 		if err != nil {
@@ -65,30 +72,58 @@ func (w *WhileLeader) Run(ctx context.Context) error {
 	}
 }
 
-// lead calls the function and waits for the end of the term. It returns the function's error if that is a failure.
+// lead calls the function and waits for the end of the term. If the function fails, lead returns its error at once.
 func (w *WhileLeader) lead(ctx, term context.Context) error {
-	err := w.call(term)
-	switch {
-	case term.Err() == nil && err == nil:
-		w.config.Logger.InfoContext(ctx, "background loop done for this term", slog.String("loop", w.config.Name))
-	case err == nil:
-	case term.Err() == nil, ctx.Err() != nil && !isContextError(term, err):
+	err := catch.Readable(w.runner.Watch(term, w.run))
+
+	switch endingOf(ctx, term, err) {
+	case callFailed:
 		termctx.From(term).NoteFailure()
 		return err
-	case ctx.Err() == nil:
+	case callFinishedEarly:
+		w.config.Logger.InfoContext(ctx, "background loop done for this term", slog.String("loop", w.config.Name))
+	case callDemoted:
 		w.config.Logger.InfoContext(ctx, "background loop cut short by a demotion",
 			slog.String("loop", w.config.Name), slog.Any("error", err))
+	case callEndedWithTerm:
 	}
-	<-term.Done()
+
+	<-term.Done() // Otherwise Run would call the function again in the same term.
 	return nil
+}
+
+// ending says how a call of the function has ended.
+type ending int
+
+const (
+	callFailed        ending = iota // It has returned an error that the end of the term does not explain.
+	callFinishedEarly               // It has returned nil during its term.
+	callDemoted                     // It has returned an error after the replica had lost leadership.
+	callEndedWithTerm               // It has returned nil after its term, or its context's error at a stop.
+)
+
+// endingOf judges a call that has just returned err. ctx is that of Run.
+func endingOf(ctx, term context.Context, err error) ending {
+	isInTerm := term.Err() == nil
+	isStopping := ctx.Err() != nil
+
+	switch {
+	case isInTerm && err == nil:
+		return callFinishedEarly
+	case isInTerm:
+		return callFailed
+	case err == nil:
+		return callEndedWithTerm
+	case !isStopping:
+		return callDemoted
+	case isContextError(term, err):
+		return callEndedWithTerm
+	default:
+		return callFailed
+	}
 }
 
 // isContextError reports whether err wraps the error or the cause of the ended context.
 func isContextError(ctx context.Context, err error) bool {
 	return errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx))
-}
-
-func (w *WhileLeader) call(term context.Context) error {
-	runner := pass.Runner{Metrics: w.metrics, Logger: w.config.Logger}
-	return catch.Readable(runner.Watch(term, w.run))
 }
