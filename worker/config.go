@@ -83,16 +83,17 @@ func (c Config) withDefaults() Config {
 	if c.MaxBackoff <= 0 {
 		c.MaxBackoff = max(DefaultMaxBackoff, c.MinBackoff)
 	}
+
 	if c.Restarts == 0 {
 		c.Restarts = DefaultRestarts
 	}
 	c.Restarts = max(c.Restarts, 0)
+
+	// This depends on the fields above.
 	if c.Window <= 0 {
-		c.Window = DefaultWindow
-		if shortest := c.shortestExhaustion(); shortest >= c.Window {
-			c.Window = 2 * shortest
-		}
+		c.Window = c.defaultWindow()
 	}
+
 	if c.StopTimeout == 0 {
 		c.StopTimeout = DefaultStopTimeout
 	}
@@ -102,12 +103,22 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
+// defaultWindow returns a Window in which a worker that fails at every start becomes exhausted.
+func (c Config) defaultWindow() time.Duration {
+	shortest := c.shortestExhaustion()
+	if shortest >= DefaultWindow {
+		return 2 * shortest
+	}
+	return DefaultWindow
+}
+
 // validate returns all contradictions between the fields as one error.
 func (c Config) validate() error {
 	var problems []error
 	if c.MaxBackoff < c.MinBackoff {
 		problems = append(problems, fmt.Errorf("Config.MaxBackoff %v is below MinBackoff %v", c.MaxBackoff, c.MinBackoff))
 	}
+
 	if shortest := c.shortestExhaustion(); shortest >= c.Window {
 		problems = append(problems, fmt.Errorf(
 			"Config.Window %v is too short: the backoffs of %d restarts take %v or more", c.Window, c.Restarts, shortest,
@@ -116,11 +127,14 @@ func (c Config) validate() error {
 	return errors.Join(problems...)
 }
 
+// retriesExhausted reports whether an exhausted worker is tried again.
+func (c Config) retriesExhausted() bool { return c.RetryExhausted > 0 }
+
 // backoff returns the wait before the next restart, given the number of restarts within Window.
 func (c Config) backoff(restarts int) time.Duration {
 	wait := c.MinBackoff
 	for range restarts {
-		if wait > c.MaxBackoff/2 {
+		if wait > c.MaxBackoff/2 { // Comparing after the doubling could overflow.
 			return c.MaxBackoff
 		}
 		wait *= 2
@@ -132,16 +146,21 @@ func (c Config) backoff(restarts int) time.Duration {
 // to its last. The result is capped so that it cannot overflow.
 func (c Config) shortestExhaustion() time.Duration {
 	const limit = math.MaxInt64 / 4
+
 	var sum time.Duration
 	for i := 1; i < c.Restarts && sum < limit; i++ {
 		wait := c.backoff(i)
-		if rest := time.Duration(c.Restarts - i); wait == c.MaxBackoff { // all further waits are the same
-			if wait > (limit-sum)/rest {
-				return limit
-			}
-			return sum + rest*wait
+		if wait != c.MaxBackoff {
+			sum += wait
+			continue
 		}
-		sum += wait
+
+		// All further waits are the same. Multiplying them keeps a huge budget from taking long here.
+		remaining := time.Duration(c.Restarts - i)
+		if wait > (limit-sum)/remaining {
+			return limit
+		}
+		return sum + remaining*wait
 	}
 	return min(sum, limit)
 }

@@ -34,8 +34,13 @@ func register(reg prometheus.Registerer) (*metrics, error) {
 			Help: "Failures of the worker by a panic or a call of runtime.Goexit.",
 		}, []string{"worker"}),
 	}
-	return m, errors.Join(metric.Share(reg, &m.up), metric.Share(reg, &m.exhausted), metric.Share(reg, &m.restarts),
-		metric.Share(reg, &m.panics))
+
+	return m, errors.Join(
+		metric.Share(reg, &m.up),
+		metric.Share(reg, &m.exhausted),
+		metric.Share(reg, &m.restarts),
+		metric.Share(reg, &m.panics),
+	)
 }
 
 // add creates the series of a worker.

@@ -16,10 +16,10 @@ type Supervisor struct {
 	config  Config
 	metrics *metrics
 
-	mu      sync.Mutex // guards the fields below and the state of each worker
-	workers []*worker  // in the order of Add
-	named   map[string]*worker
-	started bool // Run was called
+	mu         sync.Mutex // guards the fields below and the state of each worker
+	workers    []*worker  // in the order of Add
+	named      map[string]*worker
+	hasStarted bool // Run was called, so the list of workers is final
 }
 
 // New returns a [Supervisor] without workers. It returns an error if the Config contradicts itself, or if the
@@ -29,10 +29,12 @@ func New(cfg Config) (*Supervisor, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("worker: new supervisor: %w", err)
 	}
+
 	metrics, err := register(cfg.Registerer)
 	if err != nil {
 		return nil, fmt.Errorf("worker: new supervisor: %w", err)
 	}
+
 	return &Supervisor{config: cfg, metrics: metrics, named: map[string]*worker{}}, nil
 }
 
@@ -46,34 +48,26 @@ func New(cfg Config) (*Supervisor, error) {
 func (s *Supervisor) Add(name string, run func(ctx context.Context) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.refusalLocked(name, run == nil); err != nil {
+
+	if err := s.refusalLocked(name, run); err != nil {
 		return fmt.Errorf("worker: add %q: %w", name, err)
 	}
+
+	w := &worker{name: name, run: run}
 	s.metrics.add(name)
-	s.named[name] = &worker{name: name, run: run}
-	s.workers = append(s.workers, s.named[name])
+	s.named[name] = w
+	s.workers = append(s.workers, w)
 	return nil
 }
 
-// StayReady makes [Supervisor.Ready] ignore the worker of that name. Its failures are still logged and counted. It
-// returns an error if no such worker was added.
-func (s *Supervisor) StayReady(name string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.named[name] == nil {
-		return fmt.Errorf("worker: stay ready: there is no worker %q", name)
-	}
-	s.named[name].staysReady = true
-	return nil
-}
-
-func (s *Supervisor) refusalLocked(name string, isNil bool) error {
+// refusalLocked returns why the worker cannot be added, or nil. The caller holds mu.
+func (s *Supervisor) refusalLocked(name string, run func(context.Context) error) error {
 	switch {
-	case s.started:
+	case s.hasStarted:
 		return errors.New("the supervisor is already running")
 	case name == "" || !utf8.ValidString(name):
 		return errors.New("the name is empty or not valid UTF-8")
-	case isNil:
+	case run == nil:
 		return errors.New("the function is nil")
 	case s.named[name] != nil:
 		return errors.New("the name is already in use")
@@ -82,68 +76,100 @@ func (s *Supervisor) refusalLocked(name string, isNil bool) error {
 	}
 }
 
+// StayReady makes [Supervisor.Ready] ignore the worker of that name. Its failures are still logged and counted. It
+// returns an error if no such worker was added.
+func (s *Supervisor) StayReady(name string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	w, exists := s.named[name]
+	if !exists {
+		return fmt.Errorf("worker: stay ready: there is no worker %q", name)
+	}
+
+	w.staysReady = true
+	return nil
+}
+
 // Run starts all workers and restarts those that fail, until ctx ends. It keeps running when all workers are finished
 // or exhausted.
 //
 // After ctx has ended, Run waits for the workers and returns nil. If some still run after Config.StopTimeout, it
 // returns an error with their names. A Supervisor runs only once: a second call returns an error.
 func (s *Supervisor) Run(ctx context.Context) error {
-	workers, ok := s.start()
-	if !ok {
-		return errors.New("worker: run: a supervisor runs only once")
+	workers, err := s.start()
+	if err != nil {
+		return err
 	}
+
 	var running sync.WaitGroup
 	for _, w := range workers {
 		running.Go(func() { s.supervise(ctx, w) })
 	}
+
 	<-ctx.Done()
-	ended := make(chan struct{})
-	go func() { // runs longer than Run only if a worker does
-		running.Wait()
-		close(ended)
-	}()
-	return s.awaitEnd(ctx, ended)
+	if s.awaitEnd(&running) {
+		return nil
+	}
+	return s.reportStuck(ctx)
 }
 
 // start returns the workers and prevents further ones from being added.
-func (s *Supervisor) start() (workers []*worker, ok bool) {
+func (s *Supervisor) start() ([]*worker, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.started {
-		return nil, false
+
+	if s.hasStarted {
+		return nil, errors.New("worker: run: a supervisor runs only once")
 	}
-	s.started = true
-	return s.workers, true
+
+	s.hasStarted = true
+	return s.workers, nil
 }
 
-// awaitEnd waits until all workers have ended, for at most StopTimeout.
-func (s *Supervisor) awaitEnd(ctx context.Context, ended <-chan struct{}) error {
-	var late <-chan time.Time
-	if s.config.StopTimeout > 0 {
-		timer := time.NewTimer(s.config.StopTimeout)
-		defer timer.Stop()
-		late = timer.C
+// awaitEnd waits until all workers have ended. It returns false if Config.StopTimeout passes first.
+func (s *Supervisor) awaitEnd(running *sync.WaitGroup) bool {
+	if s.config.StopTimeout < 0 {
+		running.Wait()
+		return true
 	}
+
+	// This goroutine runs longer than Run only if a worker does.
+	ended := make(chan struct{})
+	go func() {
+		running.Wait()
+		close(ended)
+	}()
+
+	timer := time.NewTimer(s.config.StopTimeout)
+	defer timer.Stop()
+
 	select {
 	case <-ended:
-		return nil
-	case <-late:
+		return true
+	case <-timer.C:
+		return false
 	}
-	stuck := s.namesOf(func(w *worker) bool { return w.alive })
+}
+
+// reportStuck logs the workers that have not stopped, and returns an error with their names.
+func (s *Supervisor) reportStuck(ctx context.Context) error {
+	stuck := s.aliveWorkers()
 	if len(stuck) == 0 {
-		return nil // the last one has just ended
+		return nil // The last one has just ended.
 	}
+
 	s.config.Logger.WarnContext(ctx, "background workers did not stop", slog.Any("workers", stuck))
 	return fmt.Errorf("worker: run: still running %v after the end of the context: %s", s.config.StopTimeout,
 		strings.Join(stuck, ", "))
 }
 
-func (s *Supervisor) namesOf(chosen func(*worker) bool) []string {
+func (s *Supervisor) aliveWorkers() (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var names []string
+
 	for _, w := range s.workers {
-		if chosen(w) {
+		if w.isAlive {
 			names = append(names, w.name)
 		}
 	}
@@ -156,12 +182,13 @@ func (s *Supervisor) namesOf(chosen func(*worker) bool) []string {
 func (s *Supervisor) Ready(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var exhausted []error
+
+	var failures []error
 	for _, w := range s.workers {
-		if w.exhausted != nil && !w.staysReady {
-			exhausted = append(exhausted, fmt.Errorf("worker %q has exhausted its budget of %d restarts within %v: %w",
-				w.name, s.config.Restarts, s.config.Window, w.exhausted))
+		if w.health == exhausted && !w.staysReady {
+			failures = append(failures, fmt.Errorf("worker %q has exhausted its budget of %d restarts within %v: %w",
+				w.name, s.config.Restarts, s.config.Window, w.lastFailure))
 		}
 	}
-	return errors.Join(exhausted...)
+	return errors.Join(failures...)
 }
