@@ -11,8 +11,9 @@ import (
 
 // Ready returns nil if all [Runner.Probes] pass, and else their errors. It runs no work and never blocks.
 func (r *Runner) Ready(ctx context.Context) error {
-	var failures []error
 	results := r.Probes(ctx)
+
+	var failures []error
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		if err := results[name]; err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", name, err))
@@ -39,9 +40,11 @@ func (r *Runner) Readyz() http.Handler {
 //   - "workers" fails while work of WhileLeader or Everywhere has kept failing for about five minutes, unless
 //     it has the option [StayReady].
 func (r *Runner) Probes(ctx context.Context) map[string]error {
+	// The probes run without the mutex, because one of them takes it.
 	r.mu.Lock()
 	probes := maps.Clone(r.probes)
 	r.mu.Unlock()
+
 	results := make(map[string]error, len(probes))
 	for name, probe := range probes {
 		results[name] = probe(ctx)
@@ -49,13 +52,15 @@ func (r *Runner) Probes(ctx context.Context) map[string]error {
 	return results
 }
 
-func (r *Runner) state(context.Context) error {
+// ownProbe is the probe "background".
+func (r *Runner) ownProbe(context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	switch {
 	case len(r.mistakes) > 0:
 		return errors.Join(r.mistakes...)
-	case !r.isRunning:
+	case r.phase != phaseRunning:
 		return errors.New("its Run is not active")
 	case r.booting > 0:
 		return fmt.Errorf("boot passes that have not ended: %d", r.booting)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -17,7 +15,11 @@ import (
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
-type function = func(ctx context.Context) error
+// These are the limits of the period of Every.
+const (
+	shortestPeriod = time.Millisecond
+	longestPeriod  = time.Hour
+)
 
 // Every runs pass on the leader: when its term begins, and then once per period. A pass that fails is tried again after
 // the period. A handover can bring a pass forward, so let it look for what is due. Write with leader.BeginFunc.
@@ -26,29 +28,41 @@ type function = func(ctx context.Context) error
 //
 // Every takes the options [Timeout], [Probe], [NamedProbe] and [Boot].
 func (r *Runner) Every(name string, period time.Duration, pass func(ctx context.Context) error, options ...Option) {
-	r.define(name, options, []string{"Timeout", "Probe", "Boot"}, func(s settings) (function, error) {
-		cfg := r.loopConfig(name)
-		cfg.Every, cfg.Timeout, cfg.AtTermStart = min(max(period, time.Millisecond), time.Hour), s.timeout, true
-		ticker, err := loop.NewTicker(cfg, pass)
-		if period > time.Hour {
-			err = errors.Join(err, fmt.Errorf("the period of %v is more than an hour: use Cron or CronTx", period))
-		} else if period < time.Millisecond {
-			err = errors.Join(err, fmt.Errorf("the period of %v is too short: it needs a unit, as in 5 * time.Second", period))
-		}
+	allowed := []optionKind{optionTimeout, optionProbe, optionBoot}
+	r.define(name, options, allowed, func(s settings) (function, error) {
+		ticker, err := r.newTicker(s, period, pass)
 		if err != nil {
 			return nil, err
 		}
+
 		if s.probe != "" {
-			if r.probes[s.probe] != nil {
-				return nil, fmt.Errorf("there is already a probe %q", s.probe)
+			if err := r.addProbeLocked(s.probe, ticker.Ready); err != nil {
+				return nil, err
 			}
-			r.probes[s.probe] = ticker.Ready
 		}
+
 		if s.boots {
-			return r.afterBoot(name, ticker), nil
+			return r.withBootLocked(name, ticker), nil
 		}
 		return leavingRoom(ticker.Run), nil
 	})
+}
+
+// newTicker returns the mistakes in the period together with all others. It passes on only a valid period, so that
+// package loop does not complain about it a second time.
+func (r *Runner) newTicker(s settings, period time.Duration, pass function) (*loop.Ticker, error) {
+	cfg := r.config.forLoop(s)
+	cfg.Every = min(max(period, shortestPeriod), longestPeriod)
+	cfg.AtTermStart = true
+	ticker, err := loop.NewTicker(cfg, pass)
+
+	switch {
+	case period > longestPeriod:
+		err = errors.Join(err, fmt.Errorf("the period of %v is more than an hour: use Cron or CronTx", period))
+	case period < shortestPeriod:
+		err = errors.Join(err, fmt.Errorf("the period of %v is too short: it needs a unit, as in 5 * time.Second", period))
+	}
+	return ticker, err
 }
 
 // CronTx runs job on the leader, at the due times of spec. Its transaction commits at most once for a due time,
@@ -60,10 +74,10 @@ func (r *Runner) Every(name string, period time.Duration, pass func(ctx context.
 func (r *Runner) CronTx(name, spec string, job func(ctx context.Context, tx pgx.Tx, due time.Time) error,
 	options ...Option,
 ) {
-	allowed := []string{"Timeout", "In", "Isolation"}
-	r.defineJob(name, spec, options, allowed, func(cfg schedule.Config) (*schedule.Job, error) {
-		return schedule.NewTx(cfg, job)
-	})
+	newJob := func(cfg schedule.Config) (*schedule.Job, error) { return schedule.NewTx(cfg, job) }
+
+	allowed := []optionKind{optionTimeout, optionIn, optionIsolation}
+	r.define(name, options, allowed, func(s settings) (function, error) { return r.buildJob(s, spec, newJob) })
 }
 
 // Cron is [Runner.CronTx] for work outside the database, such as a call to another service. job runs at least once for
@@ -71,12 +85,35 @@ func (r *Runner) CronTx(name, spec string, job func(ctx context.Context, tx pgx.
 //
 // Cron takes the options [Timeout] and [In].
 func (r *Runner) Cron(name, spec string, job func(ctx context.Context, due time.Time) error, options ...Option) {
-	r.defineJob(name, spec, options, []string{"Timeout", "In"}, func(cfg schedule.Config) (*schedule.Job, error) {
+	newJob := func(cfg schedule.Config) (*schedule.Job, error) {
 		if job == nil {
-			return schedule.New(cfg, nil)
+			return schedule.New(cfg, nil) // A wrapper would hide this mistake from package schedule.
 		}
 		return schedule.New(cfg, func(ctx context.Context, due time.Time) error { return job(poolqueue.ForWork(ctx), due) })
-	})
+	}
+
+	allowed := []optionKind{optionTimeout, optionIn}
+	r.define(name, options, allowed, func(s settings) (function, error) { return r.buildJob(s, spec, newJob) })
+}
+
+// buildJob returns the worker of a scheduled job.
+func (r *Runner) buildJob(s settings, spec string, newJob func(schedule.Config) (*schedule.Job, error),
+) (function, error) {
+	cfg := r.config.forJob(s, spec)
+
+	// In a test without PostgreSQL, the job is only validated. It gets no metrics, because it never runs.
+	if cfg.Pool == nil {
+		cfg.Pool = new(pgxpool.Pool)
+		cfg.Registerer = nil
+		_, err := newJob(cfg)
+		return func(context.Context) error { return nil }, err
+	}
+
+	job, err := newJob(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return job.Run, nil
 }
 
 // WhileLeader calls run once in each term of the leader, for work that sets its own pace. Its context ends with the
@@ -84,9 +121,12 @@ func (r *Runner) Cron(name, spec string, job func(ctx context.Context, due time.
 //
 // WhileLeader takes the option [StayReady].
 func (r *Runner) WhileLeader(name string, run func(ctx context.Context) error, options ...Option) {
-	r.define(name, options, []string{"StayReady"}, func(settings) (function, error) {
-		w, err := loop.NewWhileLeader(r.loopConfig(name), leavingRoom(run))
-		return w.Run, err
+	r.define(name, options, []optionKind{optionStayReady}, func(s settings) (function, error) {
+		whileLeader, err := loop.NewWhileLeader(r.config.forLoop(s), leavingRoom(run))
+		if err != nil {
+			return nil, err
+		}
+		return whileLeader.Run, nil
 	})
 }
 
@@ -95,96 +135,21 @@ func (r *Runner) WhileLeader(name string, run func(ctx context.Context) error, o
 //
 // Everywhere takes the option [StayReady].
 func (r *Runner) Everywhere(name string, run func(ctx context.Context) error, options ...Option) {
-	r.define(name, options, []string{"StayReady"}, func(settings) (function, error) {
+	r.define(name, options, []optionKind{optionStayReady}, func(settings) (function, error) {
 		if run == nil {
 			return nil, errors.New("the function is nil")
 		}
-		return leavingRoom(func(ctx context.Context) error { return run(termctx.WithWork(ctx, name, r.config.Logger)) }), nil
+
+		named := func(ctx context.Context) error { return run(termctx.WithWork(ctx, name, r.config.Logger)) }
+		return leavingRoom(named), nil
 	})
-}
-
-// define adds a worker, or records a mistake. build runs under the mutex.
-func (r *Runner) define(name string, options []Option, allowed []string, build func(settings) (function, error)) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	s, err := apply(name, options, allowed)
-	if r.names[name] {
-		err = errors.Join(err, errors.New("the name is already in use"))
-	}
-	r.names[name] = true
-	run, errBuild := build(s)
-	switch err = errors.Join(err, errBuild); {
-	case r.hasStarted:
-		err = errors.Join(err, errors.New("it was defined after Run had begun, so it does not run"))
-		r.config.Logger.ErrorContext(context.Background(), "background work was defined too late", slog.String("loop", name))
-	case err == nil:
-		if err = r.supervisor.Add(name, run); err == nil && s.staysReady {
-			err = r.supervisor.StayReady(name)
-		}
-	}
-	if err != nil {
-		r.mistakes = append(r.mistakes, fmt.Errorf("background: work %q: %w", name, err))
-	}
-}
-
-func (r *Runner) defineJob(name, spec string, options []Option, allowed []string,
-	build func(schedule.Config) (*schedule.Job, error),
-) {
-	r.define(name, options, allowed, func(s settings) (function, error) {
-		c := r.config
-		cfg := schedule.Config{
-			Name: name, Spec: spec, Location: s.zone, Timeout: s.timeout, Schema: c.Schema, IsoLevel: s.level,
-			Pool: c.Pool, Leader: c.Leader, Logger: c.Logger, Registerer: c.Registerer,
-		}
-		if c.Pool == nil { // a test without PostgreSQL
-			cfg.Pool, cfg.Registerer = new(pgxpool.Pool), nil
-			_, err := build(cfg)
-			return func(context.Context) error { return nil }, err
-		}
-		job, err := build(cfg)
-		return job.Run, err
-	})
-}
-
-func (r *Runner) loopConfig(name string) loop.Config {
-	return loop.Config{Name: name, Leader: r.config.Leader, Logger: r.config.Logger, Registerer: r.config.Registerer}
-}
-
-// afterBoot returns a worker that begins with the boot pass. The election does not wait for it: the pass may need a row
-// lock that only a new leader frees.
-func (r *Runner) afterBoot(name string, ticker *loop.Ticker) function {
-	r.booting++
-	var once sync.Once
-	return func(ctx context.Context) error {
-		once.Do(func() {
-			if err := r.boot(ctx, name, ticker); err != nil && ctx.Err() == nil {
-				r.config.Logger.WarnContext(ctx, "background boot pass failed", slog.String("loop", name), slog.Any("error", err))
-			}
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.booting--
-		})
-		return ticker.Run(poolqueue.ForWork(ctx))
-	}
-}
-
-// boot runs the boot pass when the pool has room for it. The wait is not part of its Timeout.
-func (r *Runner) boot(ctx context.Context, name string, ticker *loop.Ticker) error {
-	if r.config.Pool != nil {
-		slot, err := poolqueue.Enter(termctx.WithWork(ctx, name, r.config.Logger), r.config.Pool, poolqueue.Boot)
-		if err != nil {
-			return err
-		}
-		defer slot.Leave()
-	}
-	return ticker.Boot(ctx)
 }
 
 // leavingRoom keeps the guarded transactions of all work from taking the pool's last connection. When a term begins,
 // they all start at once.
 func leavingRoom(run function) function {
 	if run == nil {
-		return nil
+		return nil // A wrapper would hide this mistake from package loop.
 	}
 	return func(ctx context.Context) error { return run(poolqueue.ForWork(ctx)) }
 }

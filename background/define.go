@@ -1,0 +1,69 @@
+package background
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+)
+
+// function is what a worker runs.
+type function = func(ctx context.Context) error
+
+// builder returns the worker of one piece of work. It runs under Runner.mu.
+type builder func(settings) (function, error)
+
+// define adds a piece of work. The methods that call it return no error, so it keeps their mistakes for Run.
+func (r *Runner) define(name string, options []Option, allowed []optionKind, build builder) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if err := r.addWorkLocked(name, options, allowed, build); err != nil {
+		r.mistakes = append(r.mistakes, fmt.Errorf("background: work %q: %w", name, err))
+	}
+}
+
+// addWorkLocked adds a worker, unless the definition has mistakes. It goes on checking after the first one, so that the
+// user learns of all at once.
+func (r *Runner) addWorkLocked(name string, options []Option, allowed []optionKind, build builder) error {
+	s, err := apply(name, options, allowed)
+
+	if r.names[name] {
+		err = errors.Join(err, errors.New("the name is already in use"))
+	}
+	r.names[name] = true
+
+	run, errBuild := build(s)
+	err = errors.Join(err, errBuild)
+
+	// Run would report this only when the replica stops, so it is logged too.
+	if r.phase != phaseDefining {
+		r.config.Logger.ErrorContext(context.Background(), "background work was defined too late", slog.String("loop", name))
+		return errors.Join(err, errors.New("it was defined after Run had begun, so it does not run"))
+	}
+	if err != nil {
+		return err
+	}
+
+	return r.addWorker(s, run)
+}
+
+func (r *Runner) addWorker(s settings, run function) error {
+	if err := r.supervisor.Add(s.name, run); err != nil {
+		return err
+	}
+
+	if s.staysReady {
+		return r.supervisor.StayReady(s.name)
+	}
+	return nil
+}
+
+func (r *Runner) addProbeLocked(name string, probe func(context.Context) error) error {
+	if _, exists := r.probes[name]; exists {
+		return fmt.Errorf("there is already a probe %q", name)
+	}
+
+	r.probes[name] = probe
+	return nil
+}
