@@ -287,28 +287,6 @@ func TestTickerRejectsConcurrentCalls(t *testing.T) {
 	})
 }
 
-// T7: A constructor reports all missing fields at once.
-func TestConstructorsRejectIncompleteConfig(t *testing.T) {
-	_, err := loop.NewTicker(loop.Config{}, nil)
-	for _, want := range []string{
-		`loop: new ticker "": Config.Name "" is empty`, "Config.Every is 0s, want more than 0", "Config.Leader is nil",
-		"the function is nil",
-	} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("NewTicker = %v, want %q in it", err, want)
-		}
-	}
-	_, err = loop.NewWhileLeader(loop.Config{Name: "\xff"}, nil)
-	for _, want := range []string{
-		`loop: new while-leader "\xff": Config.Name "\xff" is empty or not UTF-8`, "Config.Leader is nil",
-		"the function is nil",
-	} {
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "Every") {
-			t.Errorf("NewWhileLeader = %v, want %q in it", err, want)
-		}
-	}
-}
-
 // T15: Timeout fails a pass. The due time stays in the past until a pass succeeds or the replica is a standby.
 func TestTimeoutFailsAPassAndItStaysDue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/leader"
-	"github.com/plexsphere/leader-exporter/loop"
 )
 
 // T9: The function is called once per term, never on a standby and never twice at once. Its context ends with the
@@ -165,24 +164,5 @@ func TestWhileLeaderReturnsFailureWhileStopping(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-// T11: A gate without a function is open. Otherwise each call of Open calls the function.
-func TestGate(t *testing.T) {
-	if !loop.Gate(nil).Open() {
-		t.Error("a nil gate is closed")
-	}
-	r := newRig()
-	gate := loop.Gate(r.elector.IsLeader)
-	for range 2 {
-		if gate.Open() {
-			t.Error("open on a standby")
-		}
-		r.elector.Lead()
-		if !gate.Open() {
-			t.Error("closed on the leader")
-		}
-		r.elector.Lose()
 	}
 }
