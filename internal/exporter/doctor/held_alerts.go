@@ -2,10 +2,11 @@ package doctor
 
 import (
 	"context"
-	"maps"
+	"errors"
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -13,10 +14,11 @@ import (
 
 // heldAlert is an alert that Alertmanager has, even if it is muted.
 type heldAlert struct {
-	Labels   model.LabelSet
-	StartsAt time.Time
-	EndsAt   time.Time
-	Status   struct{ State string }
+	Fingerprint string
+	Labels      model.LabelSet
+	StartsAt    time.Time
+	EndsAt      time.Time
+	Status      struct{ State string }
 
 	ends []route
 }
@@ -33,43 +35,93 @@ func (r routing) alertNames(meets func(heldAlert) bool) (names []string) {
 }
 
 // readHeldAlerts asks for the alerts that can mute a page, delay it, or show that its receiver fails. A usual
-// configuration needs no request, and one that fails gives no evidence.
+// configuration needs no request. The error of a request stays with the inhibit rule or the receiver that needs it.
 func (f *facts) readHeldAlerts(ctx context.Context, elections []*election) {
-	const most = 5
+	const perRequest = 50 // receivers; proxies limit the length of an address
 
 	if f.routingErr != nil || f.RulesElsewhere {
 		return
 	}
 
-	wanted := map[string]url.Values{}
+	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("the requests took over a minute"))
+	defer cancel()
+
+	var followed []model.LabelSet
 	for _, e := range elections {
-		for _, p := range pagesOf(f, e) {
-			for _, selection := range f.selectionsFor(p.labels) {
-				wanted[selection.Encode()] = selection
-			}
+		for _, p := range filter(pagesOf(f, e), func(p outgoingPage) bool { return p.err == nil }) {
+			followed = append(followed, p.labels)
 		}
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(wanted))[:min(len(wanted), most)] {
-		alerts, _ := f.routing.readAlerts(ctx, wanted[key])
-		f.routing.alerts = append(f.routing.alerts, alerts...)
+	var receivers []string
+	for _, alert := range followed {
+		for _, end := range filter(f.routing.Route.follow(alert), f.needsAlerts) {
+			receivers = append(receivers, end.Receiver)
+		}
+	}
+
+	f.routing.receiverErrs = map[string]error{}
+	for some := range slices.Chunk(distinct(receivers), perRequest) {
+		f.routing.readAlertsOf(ctx, some)
+	}
+
+	f.routing.readSources(ctx, followed)
+}
+
+// needsAlerts reports whether the answer for this end of a route depends on the alerts of its receiver.
+func (f *facts) needsAlerts(end route) bool {
+	return isLong(end.Interval) || f.mayFail(end.Receiver)
+}
+
+// readAlertsOf asks for the alerts of several receivers at once. If that is too much, it halves them, so that no
+// receiver's answer depends on the others.
+func (r *routing) readAlertsOf(ctx context.Context, receivers []string) {
+	var patterns []string
+	for _, name := range receivers {
+		patterns = append(patterns, regexp.QuoteMeta(name))
+	}
+
+	err := r.addAlerts(ctx, url.Values{"receiver": {strings.Join(patterns, "|")}})
+	if half := len(receivers) / 2; half > 0 && errors.Is(err, errTooLarge) {
+		r.readAlertsOf(ctx, receivers[:half])
+		r.readAlertsOf(ctx, receivers[half:])
+
+		return
+	}
+
+	for _, name := range receivers {
+		r.receiverErrs[name] = err
 	}
 }
 
-func (f *facts) selectionsFor(page model.LabelSet) (selections []url.Values) {
-	for _, inhibit := range f.routing.InhibitRules {
-		if inhibit.canMute(page) {
-			selections = append(selections, matching(inhibit.source()))
+// readSources asks for the sources of each inhibit rule that can mute one of the alerts.
+func (r *routing) readSources(ctx context.Context, alerts []model.LabelSet) {
+	asked := map[string]error{}
+	for i, inhibit := range r.InhibitRules {
+		if !slices.ContainsFunc(alerts, inhibit.canMute) {
+			continue
 		}
-	}
 
-	for _, end := range f.routing.Route.follow(page) {
-		if isLong(end.Interval) || slices.ContainsFunc(f.routing.integrations(end.Receiver), f.failedLately) {
-			selections = append(selections, url.Values{"receiver": {regexp.QuoteMeta(end.Receiver)}})
+		selection := matching(inhibit.source())
+		key := selection.Encode()
+		if _, isAsked := asked[key]; !isAsked {
+			asked[key] = r.addAlerts(ctx, selection)
 		}
+		r.InhibitRules[i].sourcesErr = asked[key]
 	}
+}
 
-	return selections
+// addAlerts keeps each alert once, however many answers have it.
+func (r *routing) addAlerts(ctx context.Context, selection url.Values) error {
+	alerts, err := r.readAlerts(ctx, selection)
+
+	isKept := map[string]bool{}
+	for _, a := range r.alerts {
+		isKept[a.Fingerprint] = true
+	}
+	r.alerts = append(r.alerts, filter(alerts, func(a heldAlert) bool { return !isKept[a.Fingerprint] })...)
+
+	return err
 }
 
 func matching(all []matcher) url.Values {

@@ -3,6 +3,7 @@ package doctor
 import (
 	"bytes"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -30,13 +31,15 @@ const failedLast = `
 
 type metrics model.Vector
 
-// metrics reads the server's own metrics with these names, because often nobody scrapes them. After an error, it
-// returns none.
-func (s Server) metrics(ctx context.Context, names ...string) metrics {
+// metrics reads the server's own metrics with these names, because often nobody scrapes them.
+func (s Server) metrics(ctx context.Context, names ...string) (metrics, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 
-	response, _ := s.fetch(ctx, "/metrics")
+	response, err := s.fetch(ctx, "/metrics")
+	if err != nil {
+		return nil, err
+	}
 
 	var wanted bytes.Buffer
 	for line := range bytes.Lines(response.body) {
@@ -48,12 +51,15 @@ func (s Server) metrics(ctx context.Context, names ...string) metrics {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(&wanted)
 	if err != nil {
-		return nil
+		return nil, err
+	}
+	if len(families) == 0 {
+		return nil, withheldError{errors.New("the page lacks them")}
 	}
 
 	all, _ := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, slices.Collect(maps.Values(families))...) // all are untyped
 
-	return metrics(all)
+	return metrics(all), nil
 }
 
 // sum adds up the samples with this name and these labels.

@@ -22,10 +22,10 @@ func (f *facts) readPrometheus(ctx context.Context) error {
 	f.readSettings(ctx)
 	f.rulesErr = f.readRules(ctx)
 
-	f.newTerms, _ = f.query(ctx, "ceil(increase(leader_lock_terms_total"+past+"))")
-	f.unsent, _ = f.query(ctx, "increase("+sendErrors+"[3m]) > 0")
-	f.undelivered, _ = f.query(ctx, failedLast)
-	f.frozen, _ = f.query(ctx, f.frozenClocks())
+	f.newTerms, f.newTermsErr = f.query(ctx, "ceil(increase(leader_lock_terms_total"+past+"))")
+	f.unsent, f.unsentErr = f.query(ctx, "increase("+sendErrors+"[3m]) > 0")
+	f.undelivered, f.undeliveredErr = f.query(ctx, failedLast)
+	f.frozen, f.frozenErr = f.query(ctx, f.frozenClocks())
 
 	return nil
 }
@@ -91,7 +91,8 @@ func (f *facts) readTargets(ctx context.Context) {
 
 func (f *facts) readRules(ctx context.Context) error {
 	ours := []string{missing, multiple, phantom}
-	rare, _ := f.query(ctx, rareAlerts)
+	rare, err := f.query(ctx, rareAlerts)
+	f.link.rulesErr = err
 	wanted := slices.Concat(ours, []string{testAlert}, valuesOf(rare, model.AlertNameLabel))
 
 	all, err := f.Prometheus.rules(ctx, url.Values{"rule_name[]": wanted})

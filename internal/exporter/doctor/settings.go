@@ -53,7 +53,7 @@ func (f *facts) readSettings(ctx context.Context) {
 		return f.settings.entryOf(a) - f.settings.entryOf(b)
 	})
 
-	f.runtime, _ = api.Runtimeinfo(ctx)
+	f.runtime, f.runtimeErr = api.Runtimeinfo(ctx)
 }
 
 // notPrometheus returns an error if the server does not show how it sends alerts. Stores such as Thanos do not.

@@ -38,8 +38,14 @@ func checkValues(f *facts, e *election) (findings []finding) {
 		terms = 3 // allows for a rollout
 	}
 
+	if len(e.gauges) > 0 {
+		findings = checkRead(f.frozenErr, noLeader, "whether a cache repeats old metrics")
+	}
+
 	for _, s := range e.gauges {
 		switch instance := s.label("instance"); {
+		case f.newTermsErr != nil && s.flips() > 2:
+			findings = append(findings, unread(f.newTermsErr, twoLeaders, "the terms that could explain a changing gauge")...)
 		case float64(s.flips()) > 2*(terms+1): // each term explains two flips
 			findings = append(findings, found(fail, twoLeaders, "The gauge of %s has changed %d times in 10 minutes, "+
 				"more often than the leader. Scrape each process at its own address, not through a load balancer.",

@@ -90,12 +90,13 @@ func lossRows() []row {
 		{"reloaded Prometheus", "yes yes 0", "", reloadedAt(time.Minute)},
 		{"lost after an unknown reload", "? ? 0", "DiskFull", func(s *setup) { s.runtime = v1.RuntimeinfoResult{} }},
 		{"alert of a failing rule", "yes yes 0", "", func(s *setup) { s.link.rules[0].Health = v1.RuleHealthBad }},
-		{"unknown alerts", "yes yes 0", "link not checked", func(s *setup) { s.link.arrivedErr = errRefused }},
+		{"unknown alerts", "? ? 0", "link not checked", func(s *setup) { s.link.arrivedErr = errRefused }},
 		{"alert that is dropped", "yes yes 0", "", func(s *setup) {
 			s.relabel("action: drop, source_labels: [alertname], regex: DiskFull")
 		}},
 	}), from(lastSent(89*time.Second), []row{
 		{"alert is about to be sent again", "yes yes 0", `^(ok .*\n)+link ok`, hadErrors},
+		{"working link needs no flags", "yes yes 0", "", func(s *setup) { s.link.resendDelayErr = errRefused }},
 		{"alert from after a reload", "yes yes 0", "link ok", reloadedAt(91 * time.Second)},
 		{"alert from before a reload", "yes yes 0", `^(ok .*\n)+link not checked`, reloadedAt(90 * time.Second)},
 		{"errors since the last alert", "no no 1", "failed to send alerts", failsToSend},

@@ -41,11 +41,15 @@ func checkEnd(f *facts, end route, alert model.LabelSet, page pages) []finding {
 			"integration, or put a route to your pager first.", alert, end.Receiver)
 	case isLong(end.Wait):
 		return found(fail, page, "The route holds %s back with a group_wait of %v. Set it to 30s.", name, end.Wait)
+	case f.needsAlerts(end) && f.routing.receiverErrs[end.Receiver] != nil:
+		return unread(f.routing.receiverErrs[end.Receiver], page, "the alerts that wait for the receiver "+receiver)
 	case len(ahead) > 0:
 		return found(fail, page, "%s would join the group of %s, and wait for a group_interval of %v. Set it to 5m.",
 			name, list(ahead), end.Interval)
 	case len(refused) > 0:
 		return checkFailing(f, receiver, refused, page)
+	case f.undeliveredErr != nil && every(kinds, f.hasOwnFailures):
+		return unread(f.undeliveredErr, page, "whether notifications still fail for the receiver "+receiver)
 	case len(end.timeIntervals()) > 0:
 		return found(notChecked, page, "The time interval %s can mute the route to %s. Check its times, or add a route "+
 			"without one.", list(end.timeIntervals()), receiver)
@@ -94,17 +98,25 @@ func isLong(delay *model.Duration) bool {
 // refusedBy names the alerts that wait for the receiver, if none of its integrations delivers. Alertmanager counts
 // failures only by kind. They are this receiver's if no other has that kind, or if not even the test alert got out.
 func (f *facts) refusedBy(receiver string) []string {
-	waiting := distinct(f.routing.alertNames(func(a heldAlert) bool { return f.isDue(a, receiver) }))
-	fails := func(kind string) bool {
-		return f.routing.count(kind) == 1 && f.failedLately(kind) ||
-			slices.Contains(waiting, testAlert) && f.neverWorked(kind)
+	if !f.mayFail(receiver) {
+		return nil
 	}
 
-	if len(waiting) == 0 || !every(f.routing.integrations(receiver), fails) {
+	waiting := distinct(f.routing.alertNames(func(a heldAlert) bool { return f.isDue(a, receiver) }))
+	if !slices.Contains(waiting, testAlert) && !every(f.routing.integrations(receiver), f.hasOwnFailures) {
 		return nil
 	}
 
 	return waiting
+}
+
+// mayFail reports whether the counters allow that none of the receiver's integrations delivers.
+func (f *facts) mayFail(receiver string) bool {
+	kinds := f.routing.integrations(receiver)
+
+	return len(kinds) > 0 && every(kinds, func(kind string) bool {
+		return f.neverWorked(kind) || f.hasOwnFailures(kind) && slices.Contains(valuesOf(f.undelivered, "integration"), kind)
+	})
 }
 
 // isDue reports whether Alertmanager must have tried to send the alert to the receiver.
@@ -119,12 +131,12 @@ func (f *facts) isDue(a heldAlert, receiver string) bool {
 	})
 }
 
-// failedLately reports whether the last notification of a kind has failed. It also requires a failure in the server's
-// own counter, because Prometheus may scrape only another Alertmanager.
-func (f *facts) failedLately(kind string) bool {
+// hasOwnFailures reports whether the only integration of a kind has ever failed. It takes the server's own counter,
+// because Prometheus may scrape only another Alertmanager.
+func (f *facts) hasOwnFailures(kind string) bool {
 	_, failed := f.routing.metrics.notifications(kind)
 
-	return f.neverWorked(kind) || failed > 0 && slices.Contains(valuesOf(f.undelivered, "integration"), kind)
+	return failed > 0 && f.routing.count(kind) == 1
 }
 
 func (f *facts) neverWorked(kind string) bool {

@@ -50,13 +50,6 @@ func failureRows() []row {
 		test    = `alertname="BackgroundLeaderTest"`
 	)
 
-	failsOf := func(all model.SampleValue) func(*setup) {
-		return func(s *setup) {
-			const kind = `integration="webhook"`
-			s.routing.metrics = metrics{sample(attempts, kind, all), sample(failures, kind, 4)}
-			s.routing.metrics = append(s.routing.metrics, sample(attempts, `integration="email"`, 7))
-		}
-	}
 	scraped := func(s *setup) { s.undelivered = s.series(`integration="webhook"`, 4) }
 	onlyWebhook := func(s *setup) {
 		failsOf(4)(s)
@@ -106,4 +99,13 @@ func failureRows() []row {
 			s.alertmanager("receivers: [{name: pager, webhook_configs: [{}], email_configs: [{}]}]")
 		}},
 	}))
+}
+
+// failsOf lets four of all webhook attempts fail.
+func failsOf(all model.SampleValue) func(*setup) {
+	return func(s *setup) {
+		const kind = `integration="webhook"`
+		s.routing.metrics = metrics{sample(attempts, kind, all), sample(failures, kind, 4)}
+		s.routing.metrics = append(s.routing.metrics, sample(attempts, `integration="email"`, 7))
+	}
 }

@@ -4,7 +4,7 @@ import "slices"
 
 func routeRows() []row {
 	return slices.Concat(linkRows(), labelRows(), receiverRows(), mutingRows(), inhibitionRows(),
-		lossRows(), refusalRows(), groupRows(), failureRows())
+		lossRows(), refusalRows(), groupRows(), failureRows(), unreadRows())
 }
 
 func labelRows() []row {
