@@ -106,7 +106,21 @@ func TestLongDoctorLeadsTheTestAlertToThePager(t *testing.T) {
 
 	pager.isDead.Store(false)
 	pager.await(t, "BackgroundLeaderTest")
-	awaitDoctor(t, flags, 0, twiceYes+".*remove that rule")
+	awaitDoctor(t, flags, 0, twiceYes+".*Then remove that rule")
+}
+
+// Only the test alert is inhibited, so doctor must ask for the sources of a rule that cannot mute a page.
+func TestLongDoctorSaysThatTheTestAlertTakesAnotherWay(t *testing.T) {
+	t.Parallel()
+	routes := strings.Replace(startPager(t).routes, `[severity="critical"]`, `[deployment="prod"]`, 1)
+	manager := rig.Alertmanager(t, routes+`
+inhibit_rules: [{source_matchers: [alertname="Freeze"], target_matchers: [deployment!="prod"]}]`).Address
+	if out, err := rig.Tool(t, "amtool", "--alertmanager.url=http://"+manager, "alert", "add", "Freeze"); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	flags := "--prometheus.url=http://" + startPrometheus(t, withTestAlert(t, "{"+staticConfig(manager)+"}"))
+	awaitDoctor(t, flags, 0, twiceYes+".*Test goes to tickets, but .* goes to pager.*Test is muted by entry 1")
 }
 
 // After the link has broken, Alertmanager keeps the alert for four resend delays, which is longer than the test waits.

@@ -46,11 +46,14 @@ func (f *facts) readHeldAlerts(ctx context.Context, elections []*election) {
 	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("the requests took over a minute"))
 	defer cancel()
 
-	var followed []model.LabelSet
+	all := testAlertsOf(f)
 	for _, e := range elections {
-		for _, p := range filter(pagesOf(f, e), func(p outgoingPage) bool { return p.err == nil }) {
-			followed = append(followed, p.labels)
-		}
+		all = append(all, pagesOf(f, e)...)
+	}
+
+	var followed []model.LabelSet
+	for _, p := range filter(all, func(p outgoingPage) bool { return p.err == nil }) {
+		followed = append(followed, p.labels)
 	}
 
 	var receivers []string

@@ -41,6 +41,21 @@ func pagesOf(f *facts, e *election) (all []outgoingPage) {
 	return all
 }
 
+// testAlertsOf returns the alerts of the loaded test rules, even before they fire.
+func testAlertsOf(f *facts) (all []outgoingPage) {
+	for _, r := range filter(f.link.rules, func(r rule) bool { return r.Name == testAlert }) {
+		test := outgoingPage{name: testAlert}
+		if firing := r.firing(); len(firing) > 0 {
+			test.labels, test.err = f.settings.outgoing(firing[0].Labels)
+		} else {
+			test.labels, test.err = pageLabels(f, &election{}, r, "")
+		}
+		all = append(all, test)
+	}
+
+	return all
+}
+
 // pageLabels returns the labels with which Alertmanager would get the rule's page. datname is empty unless the page
 // is about one database.
 func pageLabels(f *facts, e *election, r rule, datname string) (model.LabelSet, error) {

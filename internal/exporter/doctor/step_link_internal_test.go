@@ -44,7 +44,7 @@ func lossRows() []row {
 		return func(s *setup) {
 			s.prometheus("global: {external_labels: {cluster: a}}")
 			alert := &v1.Alert{State: v1.AlertStateFiring, ActiveAt: s.now.Add(-time.Hour)}
-			alert.Labels = labelsOf(`alertname="` + name + `"`)
+			alert.Labels = labelsOf(`severity="critical" alertname="` + name + `"`)
 			loaded := v1.AlertingRule{Name: name, Health: v1.RuleHealthGood, Alerts: []*v1.Alert{alert}}
 			s.link.rules = []rule{{AlertingRule: loaded, interval: 15 * time.Second}}
 		}

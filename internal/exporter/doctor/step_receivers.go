@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -32,7 +31,7 @@ func checkReceivers(f *facts, alert model.LabelSet, page pages) []finding {
 func checkEnd(f *facts, end route, alert model.LabelSet, page pages) []finding {
 	kinds := f.routing.integrations(end.Receiver)
 	receiver := fmt.Sprintf("%s (%s)", end.Receiver, list(kinds))
-	ahead := f.routing.alertNames(func(other heldAlert) bool { return isLong(end.Interval) && end.groups(alert, other) })
+	ahead := f.routing.aheadOf(alert, end)
 	refused := f.refusedBy(end.Receiver)
 
 	switch name := nameOf(alert); {
@@ -91,6 +90,15 @@ func checkRisks(f *facts, end route) (findings []finding) {
 	return findings
 }
 
+// aheadOf names the alerts behind which this one would wait for a long time.
+func (r routing) aheadOf(alert model.LabelSet, end route) []string {
+	if !isLong(end.Interval) {
+		return nil
+	}
+
+	return r.alertNames(func(other heldAlert) bool { return end.groups(alert, other) })
+}
+
 func isLong(delay *model.Duration) bool {
 	return delay != nil && time.Duration(*delay) > 15*time.Minute
 }
@@ -122,12 +130,9 @@ func (f *facts) mayFail(receiver string) bool {
 // isDue reports whether Alertmanager must have tried to send the alert to the receiver.
 func (f *facts) isDue(a heldAlert, receiver string) bool {
 	const slack = 5 * time.Second
-	defaultWait := model.Duration(30 * time.Second)
 
 	return a.Status.State == "active" && slices.ContainsFunc(a.ends, func(end route) bool {
-		wait := time.Duration(*cmp.Or(end.Wait, &defaultWait))
-
-		return end.Receiver == receiver && len(end.timeIntervals()) == 0 && f.now.Sub(a.StartsAt) > wait+slack
+		return end.Receiver == receiver && len(end.timeIntervals()) == 0 && f.now.Sub(a.StartsAt) > end.wait()+slack
 	})
 }
 

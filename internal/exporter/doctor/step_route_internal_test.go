@@ -4,7 +4,7 @@ import "slices"
 
 func routeRows() []row {
 	return slices.Concat(linkRows(), labelRows(), receiverRows(), mutingRows(), inhibitionRows(),
-		lossRows(), refusalRows(), groupRows(), failureRows(), unreadRows())
+		lossRows(), refusalRows(), groupRows(), failureRows(), unreadRows(), testAlertRows())
 }
 
 func labelRows() []row {
