@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -41,6 +40,7 @@ const AttemptsSQL = `CREATE TABLE IF NOT EXISTS plexsphere_schedule_attempts (
 const (
 	readAttemptSQL = `SELECT due, began, ended IS NULL, replica, failures, interruptions, paused_until, commanded_at,
 		error_at FROM %s WHERE ` + isJob
+
 	// beginSQL writes nothing if an operator has paused the job since it was read, or if the last leader has
 	// meanwhile recorded the end of the attempt that seemed interrupted.
 	beginSQL = `INSERT INTO %s AS stored (election, name, due, began, replica, term, failures, interruptions)
@@ -49,96 +49,152 @@ const (
 			error = coalesce($8, stored.error), error_at = CASE WHEN $8 IS NULL THEN stored.error_at ELSE excluded.began END
 		WHERE (stored.paused_until OPERATOR(pg_catalog.>) excluded.began) IS NOT TRUE
 			AND (stored.ended IS NULL OR NOT $9) RETURNING began`
-	// stillDueSQL follows it, because a command that skips or removes the job locks the attempt's row first.
+
+	// stillDueSQL follows beginSQL, because a command that skips or removes the job locks the attempt's row first.
 	stillDueSQL = `SELECT FROM %s WHERE ` + isJob + ` AND next_due OPERATOR(pg_catalog.=) $3`
 )
 
-// attempt is what the second table says about a job that is due.
+// errNoAttempts says that a job must do without the table of attempts. It is no failure.
+var errNoAttempts = errors.New("the table of attempts is not usable")
+
+// attemptID tells the attempts of a job apart, by the time at which the database has recorded their begin.
+type attemptID struct{ began time.Time }
+
+func (id attemptID) is(other attemptID) bool { return id.began.Equal(other.began) }
+
+// attempt is what the table of attempts says about a job that is due.
 type attempt struct {
-	table         string // quoted; empty if the job does without one
-	began         time.Time
-	replica       string
-	hasNoEnd      bool // so it was interrupted
-	interruptions int  // in a row, with that one
-	failures      int  // since the last success
-	failing       int  // the same, but zero unless this due time has failed
-	pausedUntil   time.Time
-	commanded     time.Time
+	hasTable bool // Without a usable table, all other fields are zero.
+
+	// These fields describe the last attempt, and those before it.
+	id                attemptID
+	replica           string
+	isInterrupted     bool
+	interruptions     int // in a row, including the last attempt
+	failures          int // since the last success
+	failuresOfDueTime int // the same, but zero unless the present due time has failed
+
+	// Operators set these fields (operate.go).
+	pausedUntil time.Time
+	commanded   time.Time
 }
 
-// mayCrash reports whether this attempt and the one before were interrupted. It then counts as a failure.
-func (a attempt) mayCrash() bool { return a.hasNoEnd && a.interruptions > 1 }
+// storedAttempt has the columns of readAttemptSQL. They are zero if the job has no row in the table of attempts.
+type storedAttempt struct {
+	due, began, pausedUntil, commanded, errorAt pgtype.Timestamptz
+	hasNoEnd                                    bool
+	replica                                     string
+	failures, interruptions                     int
+}
 
-// readAttempt returns the last attempt. One for another due time than that of the row was not interrupted, whatever it
-// says: the run has succeeded, perhaps on a replica of an earlier release, or an operator has skipped it.
-func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, table string, r row) (attempt, error) {
-	a := attempt{table: table}
-	var due, began, pausedUntil, commanded, errorAt pgtype.Timestamptz
-	err := conn.QueryRow(term, fmt.Sprintf(readAttemptSQL, table), termctx.From(term).Election, j.config.Name).
-		Scan(&due, &began, &a.hasNoEnd, &a.replica, &a.failures, &a.interruptions, &pausedUntil, &commanded, &errorAt)
+// readAttempt returns the last attempt of a job whose row r is due.
+func (j *Job) readAttempt(term context.Context, conn *pgxpool.Conn, r row) (attempt, error) {
+	const maxAge = 0 // A job that is due never trusts an earlier search, so that it misses no pause.
+	hasTable, err := j.findAttempts(term, conn, maxAge)
+	if !hasTable {
+		return attempt{}, err
+	}
+
+	var s storedAttempt
+	query := fmt.Sprintf(readAttemptSQL, j.attempts().name)
+	err = conn.QueryRow(term, query, termctx.From(term).Election, j.config.Name).Scan(
+		&s.due, &s.began, &s.hasNoEnd, &s.replica, &s.failures, &s.interruptions, &s.pausedUntil, &s.commanded, &s.errorAt)
+
 	switch {
+	case err == nil, errors.Is(err, pgx.ErrNoRows):
+		return s.interpret(r, j.endedAttempt), nil
 	case isUnusable(err):
-		j.cache.doWithoutAttempts(term, j, err)
+		j.doWithoutAttempts(term, err)
 		return attempt{}, nil
-	case err != nil && !errors.Is(err, pgx.ErrNoRows):
-		return a, j.explain("read", err)
+	default:
+		return attempt{}, j.explain("read", err)
 	}
-	a.began, a.pausedUntil, a.commanded = began.Time, pausedUntil.Time, commanded.Time
-	if !r.lastDue.Before(due.Time) {
-		a.failures = 0
+}
+
+// interpret returns what the stored attempt means for the due time of the row r. This replica has seen the attempt
+// seenToEnd end, so that one was not interrupted even if the record of its end was lost.
+func (s storedAttempt) interpret(r row, seenToEnd attemptID) attempt {
+	a := attempt{
+		hasTable:    true,
+		id:          attemptID{s.began.Time},
+		replica:     s.replica,
+		pausedUntil: s.pausedUntil.Time,
+		commanded:   s.commanded.Time,
 	}
-	if !due.Time.Equal(r.due) {
-		a.hasNoEnd, a.interruptions = false, 0
+
+	// The stored failures are over once a run has succeeded for their due time, or for a later one.
+	if r.lastDue.Before(s.due.Time) {
+		a.failures = s.failures
 	}
-	if a.hasNoEnd = a.hasNoEnd && !a.began.Equal(j.ended); a.hasNoEnd {
+
+	// An attempt for another due time was not interrupted, whatever it says. The run has succeeded, perhaps on a replica
+	// of an earlier release, or an operator has skipped it.
+	if s.due.Time.Equal(r.due) {
+		a.interruptions = s.interruptions
+		a.isInterrupted = s.hasNoEnd && !a.id.is(seenToEnd)
+	}
+
+	// An interrupted attempt could not count itself. The begin of the next one stores these counts.
+	if a.isInterrupted {
 		a.interruptions++
 	}
-	if a.mayCrash() { // the next attempt stores it
+	if a.mayCrash() {
 		a.failures++
-		a.failing = a.failures
-	} else if jobtable.HasFailed(r.due, due.Time, errorAt.Time, a.failures) {
-		a.failing = a.failures
 	}
-	return a, nil
+
+	if a.mayCrash() || jobtable.HasFailed(r.due, s.due.Time, s.errorAt.Time, a.failures) {
+		a.failuresOfDueTime = a.failures
+	}
+	return a
 }
 
-// beginAttempt records an attempt in a transaction of its own, so that the record survives a crash. It returns when the
-// attempt began, or zero if there is no record. It returns errChanged if the job must not run after all.
-func (j *Job) beginAttempt(term context.Context, slot *poolqueue.Slot, r row) (began time.Time, err error) {
-	a, t := r.attempt, termctx.From(term)
-	if a.table == "" {
-		return began, nil
+// beginAttempt records an attempt in a transaction of its own, so that the record survives a crash. It returns
+// errChanged if the job must not run after all, and errNoAttempts if it must run without a record.
+func (j *Job) beginAttempt(term context.Context, conns lender, r row) (attemptID, error) {
+	if !r.attempt.hasTable {
+		return attemptID{}, errNoAttempts
 	}
-	var failure *string
-	if a.mayCrash() {
-		failure = new(jobtable.Shorten(fmt.Sprintf("%d attempts in a row were interrupted, the last one on replica %s: "+
-			"the job may crash its process, unless the replicas were killed or lost the lock",
-			a.interruptions, a.replica)))
-	}
-	err = j.retryOnTimeout(term, slot, func(ctx context.Context, conn *poolqueue.Conn, _ *time.Timer) error {
-		slot.Keep(conn) // for the job's transaction
-		return guardtx.RunOn(ctx, conn, readCommitted(), func(tx pgx.Tx) error {
-			if err := tx.QueryRow(ctx, fmt.Sprintf(beginSQL, a.table), t.Election, j.config.Name, r.due,
-				jobtable.Shorten(t.Replica), t.Fence, a.failures, a.interruptions, failure, a.hasNoEnd).Scan(&began); err != nil {
-				return err
-			}
-			return tx.QueryRow(ctx, fmt.Sprintf(stillDueSQL, j.table), t.Election, j.config.Name, r.due).Scan()
+
+	// With this level, the records of serializable jobs do not abort each other.
+	options := pgx.TxOptions{IsoLevel: pgx.ReadCommitted}
+	var id attemptID
+	err := j.retryOnTimeout(term, conns, func(ctx context.Context, conn *poolqueue.Conn, _ *time.Timer) error {
+		conns.Keep(conn) // The transaction of NewTx goes on with the same connection.
+		return guardtx.RunOn(ctx, conn, options, func(tx pgx.Tx) (err error) {
+			id, err = j.insertAttempt(ctx, tx, r)
+			return err
 		})
 	})
+
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
-		return began, errChanged
-	case isUnusable(err): // the run matters more than its record
-		j.cache.doWithoutAttempts(term, j, err)
-		return time.Time{}, nil
+		return attemptID{}, errChanged
+	case isUnusable(err):
+		j.doWithoutAttempts(term, err)
+		return attemptID{}, errNoAttempts
 	default:
-		return began, j.explain("write", err)
+		return id, j.explain("write", err)
 	}
 }
 
-// isUnusable reports whether a table, its key or a right is missing. After any other error, a job that went on without
-// the second table could ignore its pause.
-func isUnusable(err error) bool { return strings.HasPrefix(code(err), "42") }
+// insertAttempt replaces the last attempt by a new one. It returns pgx.ErrNoRows if either table has changed since r
+// was read, so that the job must not run.
+func (j *Job) insertAttempt(ctx context.Context, tx pgx.Tx, r row) (id attemptID, err error) {
+	t := termctx.From(ctx)
+	last := r.attempt
 
-// readCommitted keeps the records of serializable jobs from aborting each other.
-func readCommitted() pgx.TxOptions { return pgx.TxOptions{IsoLevel: pgx.ReadCommitted} }
+	var newError *string // NULL keeps the stored error.
+	if last.mayCrash() {
+		newError = new(last.crashError())
+	}
+
+	err = tx.QueryRow(ctx, fmt.Sprintf(beginSQL, j.attempts().name), t.Election, j.config.Name, r.due,
+		jobtable.Shorten(t.Replica), t.Fence, last.failures, last.interruptions, newError, last.isInterrupted).
+		Scan(&id.began)
+	if err != nil {
+		return id, err
+	}
+
+	err = tx.QueryRow(ctx, fmt.Sprintf(stillDueSQL, j.table.name), t.Election, j.config.Name, r.due).Scan()
+	return id, err
+}

@@ -75,59 +75,78 @@ type Config struct {
 //
 // NewTx does not use the database. It returns an error if the Config is invalid or the Registerer refuses a metric.
 func NewTx(cfg Config, work func(ctx context.Context, tx pgx.Tx, due time.Time) error) (*Job, error) {
-	return newJob(&Job{config: cfg, inside: work})
+	return newJob(&Job{config: cfg, kind: kindInside, inside: work})
 }
 
 // New is [NewTx] for work outside the database, such as a call to another service. work runs at least once: it can run
 // again with the same due after it has succeeded. So use due as an idempotency key.
 func New(cfg Config, work func(ctx context.Context, due time.Time) error) (*Job, error) {
-	return newJob(&Job{config: cfg, outside: work})
+	return newJob(&Job{config: cfg, kind: kindOutside, outside: work})
 }
 
-func newJob(j *Job) (_ *Job, err error) {
-	c := &j.config
-	c.Spec, c.Location = strings.Join(strings.Fields(c.Spec), " "), cmp.Or(c.Location, time.UTC)
-	if j.calendar, err = calendar.Parse(c.Spec, c.Location); err != nil {
-		err = fmt.Errorf("Config.Spec %q: %w", c.Spec, err)
+// newJob completes a job that has only its Config and its function.
+func newJob(j *Job) (*Job, error) {
+	if err := j.configure(); err != nil {
+		return nil, fmt.Errorf("schedule: new job %q: %w", j.config.Name, err)
 	}
-	if err = errors.Join(err, j.validate()); err == nil {
-		j.runner.Metrics, err = pass.Register(c.Registerer, c.Name, cmp.Or(c.Logger, slog.Default()))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("schedule: new job %q: %w", c.Name, err)
-	}
-	// The job is due until its row says otherwise. With the next due time instead, each restart would hide a job that
-	// cannot use its table, or whose Run is never called.
-	now := time.Now()
-	j.created = now
-	j.due.Store(&now)
-	next := j.calendar.Next(now)
-	j.runner.Logger, j.runner.Timeout = cmp.Or(c.Logger, slog.Default()), c.Timeout
-	j.runner.Every = j.calendar.Next(next).Sub(next)
-	j.runner.AddPasses(0, c.Timeout, func() (time.Time, bool) { return *j.due.Load(), c.Leader.IsLeader() })
-	// This is a gauge of its own, because the rules remember due times for a day. A canary's must end with the canary.
-	j.runner.AddFirstDue(func() (time.Time, bool) { return next, !j.sawRow.Load() && !c.Leader.IsLeader() })
-	j.runner.Missed(0)
-	if reason := j.calendar.Ambiguity(c.Spec); reason != "" {
+
+	j.addMetrics()
+
+	if reason := j.calendar.Ambiguity(j.config.Spec); reason != "" {
 		j.runner.Logger.WarnContext(context.Background(), "background job has an ambiguous spec",
-			slog.String("loop", c.Name), slog.String("spec", c.Spec), slog.String("reason", reason))
+			slog.String("loop", j.config.Name), slog.String("spec", j.config.Spec), slog.String("reason", reason))
 	}
 	return j, nil
 }
 
-func (j *Job) validate() (err error) {
-	const longestName = 200
+// configure applies the defaults, and sets the fields that follow from the Config. Its error names all mistakes.
+func (j *Job) configure() error {
+	c := &j.config
+	c.Spec = strings.Join(strings.Fields(c.Spec), " ")
+	c.Location = cmp.Or(c.Location, time.UTC)
+	c.Logger = cmp.Or(c.Logger, slog.Default())
+
+	parsed, errSpec := calendar.Parse(c.Spec, c.Location)
+	if errSpec != nil {
+		errSpec = fmt.Errorf("Config.Spec %q: %w", c.Spec, errSpec)
+	}
+	if err := errors.Join(errSpec, j.validate()); err != nil {
+		return err
+	}
+
+	metrics, err := pass.Register(c.Registerer, c.Name, c.Logger)
+	if err != nil {
+		return err
+	}
+
+	j.calendar = parsed
+	j.created = time.Now()
+
+	firstDue := parsed.Next(j.created)
+	period := parsed.Next(firstDue).Sub(firstDue)
+	j.runner = pass.Runner{Metrics: metrics, Logger: c.Logger, Every: period, Timeout: c.Timeout}
+	return nil
+}
+
+// validate returns all mistakes except those of the spec.
+func (j *Job) validate() error {
+	var problems []error
 	require := func(holds bool, problem string) {
 		if !holds {
-			err = errors.Join(err, errors.New(problem))
+			problems = append(problems, errors.New(problem))
 		}
 	}
+
 	c := j.config
-	require(c.Name != "" && len(c.Name) <= longestName && utf8.ValidString(c.Name) && !strings.Contains(c.Name, "\x00"),
-		"Config.Name must be 1 to 200 bytes of UTF-8 text")
+	require(isValidName(c.Name), "Config.Name must be 1 to 200 bytes of UTF-8 text")
 	require(c.Pool != nil, "Config.Pool is nil")
 	require(!pass.IsNil(c.Leader), "Config.Leader is nil")
 	require(c.Timeout >= 0, "Config.Timeout is negative")
 	require(j.inside != nil || j.outside != nil, "the function is nil")
-	return err
+	return errors.Join(problems...)
+}
+
+func isValidName(name string) bool {
+	const longest = 200
+	return name != "" && len(name) <= longest && utf8.ValidString(name) && !strings.Contains(name, "\x00")
 }

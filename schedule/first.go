@@ -23,33 +23,52 @@ func (j *Job) countFrom(now time.Time) time.Time {
 	if j.sawRow.Load() {
 		return now
 	}
-	return now.Add(-time.Since(j.created)) // only the age, because the replica's clock may differ
+
+	// Only the job's age counts, because the replica's clock may differ from the database's.
+	return now.Add(-time.Since(j.created))
 }
 
 // watchForRow looks for the row while the replica is a standby, until the replica has seen it or ctx ends. Afterwards,
 // nothing in the database would tell a row that has vanished from one that never existed.
 func (j *Job) watchForRow(ctx context.Context) {
-	for pause := time.Second; ctx.Err() == nil && !j.sawRow.Load(); pause = max(j.backoff(pause), time.Second) {
+	pause := time.Second
+	for ctx.Err() == nil && !j.sawRow.Load() {
 		if !j.config.Leader.IsLeader() && j.hasRow(ctx) {
 			j.sawRow.Store(true)
 			return
 		}
+
 		sleep(ctx, pause)
+		pause = max(j.backoffAfter(pause), time.Second)
 	}
 }
 
-// hasRow reports whether it could read the job's row. It leaves errors for the leader to report. With a Leader that
-// does not tell its key, such as a fake one, the row of any election counts.
-func (j *Job) hasRow(ctx context.Context) (found bool) {
-	_ = j.try(ctx, nil, 10*time.Second, unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
-		var table string
-		if err := conn.QueryRow(ctx, findSQL, j.wantedTable()).Scan(nil, &table); err != nil || table == "" {
-			return err
-		}
-		if elector, ok := j.config.Leader.(interface{ Key() lockkey.Key }); ok {
-			return conn.QueryRow(ctx, fmt.Sprintf(hasRowSQL, table), elector.Key().String(), j.config.Name).Scan(&found)
-		}
-		return conn.QueryRow(ctx, fmt.Sprintf(hasNameSQL, table), j.config.Name).Scan(&found)
+// hasRow reports whether it could read the job's row. It leaves errors for the leader to report.
+func (j *Job) hasRow(ctx context.Context) bool {
+	const limit = 10 * time.Second
+
+	var found bool
+	_ = try(ctx, j.bypass(), limit, unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
+		found, err = j.lookUpRow(ctx, conn)
+		return err
 	}))
 	return found
+}
+
+// lookUpRow leaves Job.table alone, because that belongs to the goroutine of Run.
+func (j *Job) lookUpRow(ctx context.Context, conn *pgxpool.Conn) (found bool, err error) {
+	var table string
+	err = conn.QueryRow(ctx, findSQL, j.wantedTable()).Scan(nil, &table)
+	if err != nil || table == "" {
+		return false, err
+	}
+
+	// With a Leader that does not tell its key, such as a fake one, the row of any election counts.
+	elector, hasKey := j.config.Leader.(interface{ Key() lockkey.Key })
+	if hasKey {
+		err = conn.QueryRow(ctx, fmt.Sprintf(hasRowSQL, table), elector.Key().String(), j.config.Name).Scan(&found)
+	} else {
+		err = conn.QueryRow(ctx, fmt.Sprintf(hasNameSQL, table), j.config.Name).Scan(&found)
+	}
+	return found, err
 }

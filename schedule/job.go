@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,35 +19,71 @@ import (
 // Job runs a function at its due times. Create one with [NewTx] or [New]. It has no readiness probe, because a job that
 // fails is no reason to send its replica no requests.
 type Job struct {
+	// These fields never change after the constructor has returned.
 	config   Config
 	calendar calendar.Calendar
 	runner   pass.Runner
-	inside   func(context.Context, pgx.Tx, time.Time) error // of NewTx
-	outside  func(context.Context, time.Time) error         // of New
 	created  time.Time
-	sawRow   atomic.Bool               // this replica has read the job's row
-	busy     atomic.Bool               // Run is active
-	due      atomic.Pointer[time.Time] // as last read; before that, when the job was created
+	kind     kind
+	inside   func(context.Context, pgx.Tx, time.Time) error // the function of NewTx
+	outside  func(context.Context, time.Time) error         // the function of New
 
-	// Only Run uses these.
-	table     string    // with its schema, quoted; empty until it was found
-	role      string    // quoted
-	vanished  time.Time // since when the table is missing, if it had the row
-	succeeded time.Time // the latest success that the metrics show
-	planned   time.Time // the due time that this term has last read, until a run begins
-	cache     *rowCache // of this term; nil until the table was found
-	seen      rowState  // at the last reading; zero if that has failed
-	ended     time.Time // when the last attempt began that this replica has seen end
-	warned    time.Time // when the last interrupted attempt began that the log has named
-	failures  failures  // as far as this term knows
-	done      time.Time // the due time for which outside has last succeeded
-	doneAt    time.Time // when that run began
+	// These fields live as long as the job, and several goroutines use them.
+	isActive     atomic.Bool               // Run was called and has not returned.
+	sawRow       atomic.Bool               // This replica has seen the job's row, as a leader or as a standby.
+	publishedDue atomic.Pointer[time.Time] // The metrics show this due time (report.go).
+
+	// These fields live as long as the job, so they outlast a term but not the process. Only Run uses them.
+	table            dueTable
+	unrecorded       unrecordedWork
+	publishedSuccess time.Time // the latest success that the metrics show
+	endedAttempt     attemptID // the last attempt that this replica has seen end, even if the record of that was lost
+	warnedAttempt    attemptID // the last interrupted attempt that the log has named
+
+	// This field starts afresh in each term. Only Run uses it.
+	thisTerm termMemory
 }
 
-// failures counts the failed attempts for one due time. It includes those that the second table lacks.
+// kind says where a job does its work, which decides whether the work commits together with the next due time.
+type kind int
+
+const (
+	kindInside  kind = iota // NewTx and background's CronTx work inside the transaction that writes the row.
+	kindOutside             // New and background's Cron work outside it, and the row is written afterwards.
+)
+
+// unrecordedWork is work of [New] that has succeeded, while the row still has its due time. It lets this process repeat
+// only the write of the row. No other process knows of it.
+type unrecordedWork struct {
+	due   time.Time
+	began time.Time // by the database's clock
+}
+
+func (w unrecordedWork) isFor(due time.Time) bool { return w.due.Equal(due) }
+
+// termMemory is what a job knows only within one term, because another leader may change the rows between two terms.
+type termMemory struct {
+	cache    *rowCache // set by each reading of the row, and used only after a successful one
+	seen     sighting  // the latest reading, with which the next wait compares the row
+	awaited  time.Time // the due time that was last read with this job's spec, until a run begins
+	failures failures
+}
+
+// awaitsDueTime reports whether this term has read a due time for which it has not yet begun a run.
+func (m *termMemory) awaitsDueTime() bool { return !m.awaited.IsZero() }
+
+// failures counts the failed attempts for one due time. It includes those that the table of attempts lacks.
 type failures struct {
 	due   time.Time
 	count int
+}
+
+// update takes over the count that is stored for a due time, unless this term knows of more failures.
+func (f *failures) update(due time.Time, stored int) {
+	if !f.due.Equal(due) {
+		*f = failures{due: due}
+	}
+	f.count = max(f.count, stored)
 }
 
 // Run runs the job at its due times while the replica leads, until ctx ends. It then waits for a running function and
@@ -56,21 +91,27 @@ type failures struct {
 //
 // Run returns an error if another Run of this job is active, or of a job with the same name and Leader.
 func (j *Job) Run(ctx context.Context) error {
-	if !j.busy.CompareAndSwap(false, true) {
+	if !j.isActive.CompareAndSwap(false, true) {
 		return fmt.Errorf("schedule: run %q: Run is already active", j.config.Name)
 	}
-	defer j.busy.Store(false)
-	defer j.runner.Activate()()
-	ctx, stop := context.WithCancel(ctx)
+	defer j.isActive.Store(false)
+
+	deactivate := j.runner.Activate()
+	defer deactivate()
+
 	var watching sync.WaitGroup
-	defer func() { stop(); watching.Wait() }()
+	defer watching.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	watching.Go(func() { j.watchForRow(j.runner.Named(ctx)) })
+
 	for {
 		term, cancel, err := j.config.Leader.Wait(ctx)
 		if err != nil {
-			return nil // ctx has ended
+			return nil // Wait fails only when ctx has ended.
 		}
-		err = j.lead(j.runner.Named(term))
+
+		err = j.runTerm(j.runner.Named(term))
 		cancel()
 		if err != nil {
 			return fmt.Errorf("schedule: run %q: %w", j.config.Name, err)
@@ -78,70 +119,19 @@ func (j *Job) Run(ctx context.Context) error {
 	}
 }
 
-// lead runs the job until the term ends.
-func (j *Job) lead(term context.Context) error {
+// runTerm claims the job's name, because two jobs with one name would share a row. It then runs the job until the term
+// ends, as life.go shows.
+func (j *Job) runTerm(term context.Context) error {
 	t := termctx.From(term)
 	if t == nil {
 		return leader.ErrNoTerm
 	}
+
 	if _, isTaken := t.Jobs.LoadOrStore(j.config.Name, nil); isTaken {
 		return errors.New("another job of this election has the same name")
 	}
 	defer t.Jobs.Delete(j.config.Name)
-	defer j.runner.NotDue() // the next leader reports the failures
-	j.planned, j.failures = time.Time{}, failures{}
-	for backoff := time.Duration(0); term.Err() == nil; {
-		wait, ok := j.step(term)
-		if ok {
-			backoff = 0
-		} else {
-			backoff = j.backoff(backoff)
-			wait = backoff
-		}
-		j.wait(term, wait)
-	}
-	return nil
-}
 
-// step reads the row and does what it calls for. It returns how long to wait, or false if it must be tried again.
-func (j *Job) step(term context.Context) (wait time.Duration, ok bool) {
-	begin := time.Now()
-	r, now, err := j.read(term)
-	exists := err == nil && !r.due.IsZero()
-	if j.seen = (rowState{}); exists {
-		j.seen = rowState{r.due, r.attempt.commanded, now, time.Now()}
-	}
-	isTooFar := exists && j.hasSpec(r) && r.due.After(j.calendar.Next(j.calendar.Next(now)))
-	if isTooFar { // the metric becomes overdue
-		j.runner.Logger.WarnContext(term, "background job waits longer than its spec allows",
-			slog.String("loop", j.config.Name), slog.Time("due", r.due))
-		if j.due.Load().After(now) { // it was stored while the clock was wrong
-			j.due.Store(&now)
-		}
-	} else if exists {
-		j.due.Store(new(later(r.due, r.attempt.pausedUntil)))
-	}
-	if exists && j.hasSpec(r) {
-		j.planned = r.due
-	}
-	if r.lastSuccess.After(j.succeeded) {
-		j.succeeded = r.lastSuccess
-		j.runner.Succeeded(r.lastSuccess)
-	}
-	switch {
-	case exists && !r.due.After(now):
-		return j.start(term, r, now)
-	case isTooFar:
-		j.runner.NotDue()
-		return min(r.due.Sub(now), rereadEvery), true
-	case exists && j.hasSpec(r):
-		j.runner.NotDue()
-		return r.due.Sub(now), true
-	case err == nil:
-		err = j.write(term, nil, r, j.plan(r, now), nil)
-	}
-	if err != nil && term.Err() == nil {
-		j.runner.End(term, time.Since(begin), pass.Failed, j.withRepair(term, err))
-	}
-	return 0, err == nil
+	j.lead(term)
+	return nil
 }

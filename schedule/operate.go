@@ -45,13 +45,14 @@ var (
 // RunNow makes the job due now, and ends its wait after a failure or a crash. It returns before the run begins. The
 // regular due times stay as they are. It returns an error if the job is paused or running.
 func RunNow(ctx context.Context, db DB, job Ref) error {
-	return operate(ctx, db, "run", job, func(o *operation) error {
+	return operate(ctx, db, verbRun, job, func(o *operation) error {
 		if o.isPaused {
 			return errors.New("the job is paused: resume it first")
 		}
 		if err := o.lockIdle(ctx); err != nil {
 			return err
 		}
+
 		return o.exec(ctx, `UPDATE %s SET next_due = least(next_due, clock_timestamp())`, o.tables.DueTimes)
 	})
 }
@@ -60,7 +61,7 @@ func RunNow(ctx context.Context, db DB, job Ref) error {
 // due time, by the stored spec and time zone. It returns an error if the job is running or not due, or if this program
 // cannot load that zone by its name.
 func Skip(ctx context.Context, db DB, job Ref) (next time.Time, err error) {
-	err = operate(ctx, db, "skip", job, func(o *operation) error {
+	err = operate(ctx, db, verbSkip, job, func(o *operation) error {
 		if err := o.lockIdle(ctx); err != nil {
 			return err
 		}
@@ -68,15 +69,17 @@ func Skip(ctx context.Context, db DB, job Ref) (next time.Time, err error) {
 			return fmt.Errorf("nothing is due before %s: to drop that run, pause the job, and skip it when it is due",
 				o.due.UTC().Format(time.RFC3339))
 		}
+
 		c, err := calendar.Stored(o.spec, o.zone)
 		if err != nil {
 			return err
 		}
+
 		meant := c.Meant(o.due)
 		covered := later(o.now, meant)
 		next = c.Next(covered)
-		return o.exec(ctx, `UPDATE %s SET next_due = $3, missed = missed + $4`, o.tables.DueTimes,
-			next, 1+c.Count(meant, covered))
+		skipped := 1 + c.Count(meant, covered)
+		return o.exec(ctx, `UPDATE %s SET next_due = $3, missed = missed + $4`, o.tables.DueTimes, next, skipped)
 	})
 	if err != nil {
 		return time.Time{}, err
@@ -92,7 +95,8 @@ func Pause(ctx context.Context, db DB, job Ref, d time.Duration) (until time.Tim
 	if d <= 0 {
 		return time.Time{}, fmt.Errorf("schedule: pause %q: the duration must be positive", job.Name)
 	}
-	err = operate(ctx, db, "pause", job, func(o *operation) error {
+
+	err = operate(ctx, db, verbPause, job, func(o *operation) error {
 		until = o.now.Add(d).Truncate(time.Microsecond)
 		return o.setPause(ctx, `$3`, until)
 	})
@@ -104,7 +108,7 @@ func Pause(ctx context.Context, db DB, job Ref, d time.Duration) (until time.Tim
 
 // Resume ends the job's pause, if it has one. It needs the table of [AttemptsSQL].
 func Resume(ctx context.Context, db DB, job Ref) error {
-	return operate(ctx, db, "resume", job, func(o *operation) error {
+	return operate(ctx, db, verbResume, job, func(o *operation) error {
 		// The end of the pause stays in the row, so that the job does not count as overdue at once.
 		return o.setPause(ctx, `CASE WHEN paused_until > $3 THEN $3 ELSE paused_until END`, o.now)
 	})
@@ -113,12 +117,16 @@ func Resume(ctx context.Context, db DB, job Ref) error {
 // Remove deletes what is stored about a job that your service no longer has. If the leader still has the job, it stores
 // it again, without its pause. Remove needs the right DELETE, and returns an error if the job is running.
 func Remove(ctx context.Context, db DB, job Ref) error {
-	return operate(ctx, db, "remove", job, func(o *operation) error {
+	return operate(ctx, db, verbRemove, job, func(o *operation) error {
 		if err := o.lockIdle(ctx); err != nil {
 			return err
 		}
-		if err := o.exec(ctx, `DELETE FROM %s`, o.tables.DueTimes); err != nil || o.tables.Attempts == "" {
+
+		if err := o.exec(ctx, `DELETE FROM %s`, o.tables.DueTimes); err != nil {
 			return err
+		}
+		if !o.hasAttempts() {
+			return nil
 		}
 		return o.exec(ctx, `DELETE FROM %s`, o.tables.Attempts)
 	})

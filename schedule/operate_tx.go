@@ -14,23 +14,48 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
+// verb names an operation in its errors.
+type verb string
+
+const (
+	verbRun    verb = "run"
+	verbSkip   verb = "skip"
+	verbPause  verb = "pause"
+	verbResume verb = "resume"
+	verbRemove verb = "remove"
+)
+
 // operation is the transaction in which an operator changes one job.
 type operation struct {
-	tx             pgx.Tx
-	tables         jobtable.Tables
-	election, name string
+	tx       pgx.Tx
+	tables   jobtable.Tables
+	election string
+	name     string
 
-	now, due   time.Time
-	spec, zone string
-	isPaused   bool
-	openDue    *time.Time // of an attempt that has no end
-	openTerm   int64      // of that attempt
+	// These fields come from the job's row, with the database's time of that reading.
+	now  time.Time
+	due  time.Time
+	spec string
+	zone string
+
+	// These fields come from the table of attempts, if there is one.
+	isPaused bool
+	open     openAttempt
 }
+
+// openAttempt is an attempt without an end. It is still running, unless its term is over.
+type openAttempt struct {
+	due  *time.Time // nil if the job has no such attempt
+	term int64
+}
+
+func (a openAttempt) isFor(due time.Time) bool { return a.due != nil && a.due.Equal(due) }
 
 // operate finds the job, locks the row of its attempt, and calls change. The leader locks the same row to begin an
 // attempt, so it sees either all of the change or none.
-func operate(ctx context.Context, db DB, verb string, job Ref, change func(*operation) error) error {
+func operate(ctx context.Context, db DB, v verb, job Ref, change func(*operation) error) error {
 	o := &operation{name: job.Name}
+
 	// Each statement must see what has committed while the one before it waited for a lock.
 	err := pgx.BeginTxFunc(ctx, db, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
 		o.tx = tx
@@ -43,13 +68,13 @@ func operate(ctx context.Context, db DB, verb string, job Ref, change func(*oper
 		if err := o.lockAttempt(ctx); err != nil {
 			return err
 		}
-		if err := o.read(ctx, ""); err != nil {
+		if err := o.read(ctx, withoutLock); err != nil {
 			return err
 		}
 		return change(o)
 	})
 	if err != nil {
-		return fmt.Errorf("schedule: %s %q: %w%s", verb, job.Name, err, o.repair(verb, err))
+		return fmt.Errorf("schedule: %s %q: %w%s", v, job.Name, err, o.repair(v, err))
 	}
 	return nil
 }
@@ -57,34 +82,49 @@ func operate(ctx context.Context, db DB, verb string, job Ref, change func(*oper
 // findTables also makes the search_path safe for the rest of the transaction, and limits its waits.
 func (o *operation) findTables(ctx context.Context, schema string) (err error) {
 	if schema == "" {
-		err = o.tx.QueryRow(ctx, `SELECT nspname FROM pg_catalog.pg_class AS c, pg_catalog.pg_namespace AS n
-			WHERE c.oid OPERATOR(pg_catalog.=) pg_catalog.to_regclass($1)::pg_catalog.oid
-			AND n.oid OPERATOR(pg_catalog.=) relnamespace`, jobtable.DueTimes).Scan(&schema)
-		if errors.Is(err, pgx.ErrNoRows) {
-			return fmt.Errorf("%w in the search_path: set Ref.Schema, or wait until a job has started", jobtable.ErrNoTable)
-		}
+		schema, err = o.findSchema(ctx)
 		if err != nil {
 			return err
 		}
 	}
+
 	// The last setting frees the job if the operator's connection is lost while it has the locks.
-	if _, err = o.tx.Exec(ctx, `SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL lock_timeout = '2s';
-		SET LOCAL idle_in_transaction_session_timeout = '10s'`); err != nil {
+	_, err = o.tx.Exec(ctx, `SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL lock_timeout = '2s';
+		SET LOCAL idle_in_transaction_session_timeout = '10s'`)
+	if err != nil {
 		return err
 	}
-	if o.tables, err = jobtable.Find(ctx, o.tx.Conn().PgConn(), schema); err != nil {
+
+	o.tables, err = jobtable.Find(ctx, o.tx.Conn().PgConn(), schema)
+	if err != nil {
 		return fmt.Errorf("schema %q: %w", schema, err)
 	}
 	return nil
 }
 
+// findSchema returns the schema in which the caller's search_path finds the table of due times.
+func (o *operation) findSchema(ctx context.Context) (schema string, err error) {
+	err = o.tx.QueryRow(ctx, `SELECT nspname FROM pg_catalog.pg_class AS c, pg_catalog.pg_namespace AS n
+			WHERE c.oid OPERATOR(pg_catalog.=) pg_catalog.to_regclass($1)::pg_catalog.oid
+			AND n.oid OPERATOR(pg_catalog.=) relnamespace`, jobtable.DueTimes).Scan(&schema)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return "", fmt.Errorf("%w in the search_path: set Ref.Schema, or wait until a job has started", jobtable.ErrNoTable)
+	}
+	return schema, err
+}
+
+func (o *operation) hasAttempts() bool { return o.tables.Attempts != "" }
+
+// findElection selects the only election that matches wanted and has the job.
 func (o *operation) findElection(ctx context.Context, wanted string) error {
 	rows, _ := o.tx.Query(ctx, `SELECT DISTINCT election FROM `+o.tables.DueTimes+` WHERE name = $1 ORDER BY 1`, o.name)
 	all, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil {
+		return err
+	}
+
 	found := slices.DeleteFunc(slices.Clone(all), func(stored string) bool { return !jobtable.IsElection(stored, wanted) })
 	switch {
-	case err != nil:
-		return err
 	case len(all) == 0:
 		return ErrNoJob
 	case len(found) == 0:
@@ -92,23 +132,32 @@ func (o *operation) findElection(ctx context.Context, wanted string) error {
 	case len(found) > 1:
 		return fmt.Errorf("%w: %s", jobtable.ErrSeveralElections, strings.Join(found, ", "))
 	}
+
 	o.election = found[0]
 	return nil
 }
 
 // lockAttempt locks and reads the row of the job's attempt. The new commanded_at makes the leader look at the job.
 func (o *operation) lockAttempt(ctx context.Context) error {
-	if o.tables.Attempts == "" {
+	if !o.hasAttempts() {
 		return nil
 	}
+
 	return o.tx.QueryRow(ctx, `INSERT INTO `+o.tables.Attempts+` (election, name, commanded_at)
 		VALUES ($1, $2, clock_timestamp()) ON CONFLICT (election, name) DO UPDATE SET commanded_at = clock_timestamp()
 		RETURNING coalesce(paused_until > clock_timestamp(), false),
 		CASE WHEN began IS NOT NULL AND ended IS NULL THEN due END, term`,
-		o.election, o.name).Scan(&o.isPaused, &o.openDue, &o.openTerm)
+		o.election, o.name).Scan(&o.isPaused, &o.open.due, &o.open.term)
 }
 
-// read reads the job's row and the database's time, with a locking clause or none.
+// These are the locking clauses of [operation.read].
+const (
+	withoutLock = ""
+	// With NOWAIT instead, a locked row would have the same SQLSTATE as a locked table.
+	lockUnlessLocked = "FOR UPDATE SKIP LOCKED"
+)
+
+// read reads the job's row and the database's time.
 func (o *operation) read(ctx context.Context, locking string) error {
 	err := o.tx.QueryRow(ctx, `SELECT clock_timestamp(), next_due, spec, zone FROM `+o.tables.DueTimes+
 		` WHERE election = $1 AND name = $2 `+locking, o.election, o.name).Scan(&o.now, &o.due, &o.spec, &o.zone)
@@ -120,27 +169,45 @@ func (o *operation) read(ctx context.Context, locking string) error {
 
 // lockIdle locks the job's row, or returns ErrRunning.
 func (o *operation) lockIdle(ctx context.Context) error {
-	// With NOWAIT, a locked row would have the same SQLSTATE as a locked table.
-	if err := o.read(ctx, "FOR UPDATE SKIP LOCKED"); errors.Is(err, ErrNoJob) {
-		return ErrRunning
-	} else if err != nil {
+	err := o.read(ctx, lockUnlessLocked)
+	if errors.Is(err, ErrNoJob) {
+		return ErrRunning // The row was there a moment ago, so the job's transaction has locked it.
+	}
+	if err != nil {
 		return err
 	}
-	key, errKey := lockkey.Parse(o.election)
-	if errKey != nil || o.openDue == nil || !o.openDue.Equal(o.due) {
-		return nil
+
+	// A job of New locks no row while it works, so only its attempt shows that it runs.
+	isRunning, err := o.hasRunningAttempt(ctx)
+	if err != nil {
+		return err
 	}
-	var isOver bool
-	err := o.tx.QueryRow(ctx, `SELECT pg_try_advisory_xact_lock_shared($1::text::int8)`,
-		key.Term(uint64(o.openTerm)).String()).Scan(&isOver)
-	if err == nil && !isOver {
+	if isRunning {
 		return ErrRunning
 	}
-	return err
+	return nil
 }
 
+// hasRunningAttempt reports whether the attempt for the job's due time has no end, and its term still holds its lock.
+func (o *operation) hasRunningAttempt(ctx context.Context) (bool, error) {
+	key, errKey := lockkey.Parse(o.election)
+	if errKey != nil || !o.open.isFor(o.due) {
+		return false, nil
+	}
+
+	var isTermOver bool
+	termLock := key.Term(uint64(o.open.term))
+	err := o.tx.QueryRow(ctx, `SELECT pg_try_advisory_xact_lock_shared($1::text::int8)`, termLock.String()).
+		Scan(&isTermOver)
+	if err != nil {
+		return false, err
+	}
+	return !isTermOver, nil
+}
+
+// setPause sets the end of the pause to an SQL expression, in which $3 is at.
 func (o *operation) setPause(ctx context.Context, expression string, at time.Time) error {
-	if o.tables.Attempts == "" {
+	if !o.hasAttempts() {
 		return fmt.Errorf("%w, which stores pauses", jobtable.ErrNoAttempts)
 	}
 	return o.exec(ctx, `UPDATE %s SET paused_until = `+expression, o.tables.Attempts, at)
@@ -154,10 +221,9 @@ func (o *operation) exec(ctx context.Context, statement, table string, args ...a
 }
 
 // repair returns what to append to the error.
-func (o *operation) repair(verb string, err error) string {
-	const codeLockTimeout = "55P03"
+func (o *operation) repair(v verb, err error) string {
 	switch {
-	case errors.Is(err, ErrRunning) && verb == "run":
+	case errors.Is(err, ErrRunning) && v == verbRun:
 		return " already, so nothing has changed"
 	case errors.Is(err, ErrRunning):
 		return ": pause it, and try again when the run has ended"
@@ -167,17 +233,30 @@ func (o *operation) repair(verb string, err error) string {
 		return ": another session, such as a migration, has locked the table or the row: try again when it has ended"
 	case isRowSecurity(err):
 		return ": the table has row security: use a role with a policy for all its rows"
-	case code(err) != codeNoRight || o.tables.DueTimes == "":
+	case code(err) == codeNoRight && o.tables.DueTimes != "":
+		return ": use a role that may change jobs, or run " + o.grant(v)
+	default:
 		return ""
 	}
-	rights, tables := "SELECT, INSERT, UPDATE", strings.TrimSuffix(o.tables.DueTimes+", "+o.tables.Attempts, ", ")
-	if verb == "remove" {
+}
+
+// grant returns the statements that give the role all rights that the operation needs.
+func (o *operation) grant(v verb) string {
+	rights := "SELECT, INSERT, UPDATE"
+	if v == verbRemove {
 		rights += ", DELETE"
 	}
-	grant := fmt.Sprintf("GRANT %s ON %s TO %s", rights, tables, o.tables.Role)
-	if strings.HasPrefix(o.tables.Grant, "GRANT USAGE") {
-		grant = fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s; %s", pgx.Identifier{o.tables.Schema}.Sanitize(),
-			o.tables.Role, grant)
+
+	tables := o.tables.DueTimes
+	if o.hasAttempts() {
+		tables += ", " + o.tables.Attempts
 	}
-	return ": use a role that may change jobs, or run " + grant
+
+	grant := fmt.Sprintf("GRANT %s ON %s TO %s", rights, tables, o.tables.Role)
+	if !strings.HasPrefix(o.tables.Grant, "GRANT USAGE") {
+		return grant
+	}
+
+	schema := pgx.Identifier{o.tables.Schema}.Sanitize()
+	return fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s; %s", schema, o.tables.Role, grant)
 }

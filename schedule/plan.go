@@ -7,15 +7,58 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/calendar"
 )
 
-func (j *Job) hasSpec(r row) bool {
-	return r.spec == j.config.Spec && r.zone == j.config.Location.String()
+// planAfterRun returns the row that replaces r if the run for its due time succeeds. The run makes up for all later due
+// times until it began, unless an operator has added it.
+func (j *Job) planAfterRun(r row, began time.Time) row {
+	planned := j.calendarOf(r)
+	due := r.due.In(j.config.Location)
+	meant := planned.Meant(due)
+
+	covered := later(began, meant)
+	if j.isAdded(r) {
+		covered = meant
+	}
+
+	r.lastDue = due
+	r.lastSuccess = began
+	r.missed += planned.Count(meant, covered)
+	return j.plan(r, covered)
 }
 
-// isAdded reports whether RunNow has set the row's due time: the spec lacks that time, and there was a command since
-// just before it.
-func (j *Job) isAdded(r row) bool {
-	return j.hasSpec(r) && r.due.Sub(r.attempt.commanded) < time.Minute &&
-		!j.calendar.Next(r.due.Add(-time.Microsecond)).Equal(r.due)
+// plan returns the row with this job's spec, and with the next due time if that of the row has passed.
+func (j *Job) plan(r row, now time.Time) row {
+	r.due = j.nextDue(r, now)
+	r.spec = j.config.Spec
+	r.zone = j.config.Location.String()
+	return r
+}
+
+func (j *Job) nextDue(r row, now time.Time) time.Time {
+	switch {
+	case !r.exists() && j.thisTerm.awaitsDueTime():
+		return j.thisTerm.awaited // The row has vanished, and nobody else can have run its due time.
+	case !r.exists():
+		return j.calendar.Next(j.countFrom(now))
+	case !r.hasRun():
+		return j.calendar.Next(now) // No period has had its run yet, so none can get a second one.
+	}
+
+	old := j.calendarOf(r)
+	due := r.due
+	if !due.After(now) {
+		due = old.Next(now)
+	}
+	if j.hasSpec(r) {
+		return due
+	}
+
+	// The last run can be later than now if the database's clock has stepped back.
+	return j.calendar.Replan(old, due, r.lastDue, later(r.lastDue, now))
+}
+
+// hasSpec reports whether the row was planned with this job's spec and time zone.
+func (j *Job) hasSpec(r row) bool {
+	return r.spec == j.config.Spec && r.zone == j.config.Location.String()
 }
 
 // calendarOf returns the calendar by which the row was planned, as far as this replica can read it.
@@ -23,33 +66,29 @@ func (j *Job) calendarOf(r row) calendar.Calendar {
 	if j.hasSpec(r) {
 		return j.calendar
 	}
-	zone, _ := time.LoadLocation(r.zone)
-	if old, err := calendar.Parse(r.spec, cmp.Or(zone, j.config.Location)); err == nil {
-		return old
+
+	zone, _ := time.LoadLocation(r.zone) // The job's own zone stands in for one that this replica does not know.
+	old, err := calendar.Parse(r.spec, cmp.Or(zone, j.config.Location))
+	if err != nil {
+		return j.calendar
 	}
-	return j.calendar
+	return old
 }
 
-// plan returns the row with this job's spec, and with the next due time if that of the row has passed.
-func (j *Job) plan(r row, now time.Time) row {
-	old := j.calendarOf(r)
-	switch {
-	case r.due.IsZero() && !j.planned.IsZero(): // the row has vanished, and nobody else can have run its due time
-		r.due = j.planned
-	case r.due.IsZero():
-		r.due = j.calendar.Next(j.countFrom(now))
-	case r.lastDue.IsZero(): // no period has had its run yet
-		r.due = j.calendar.Next(now)
-	default:
-		if !r.due.After(now) {
-			r.due = old.Next(now)
-		}
-		if !j.hasSpec(r) {
-			r.due = j.calendar.Replan(old, r.due, r.lastDue, later(r.lastDue, now))
-		}
-	}
-	r.spec, r.zone = j.config.Spec, j.config.Location.String()
-	return r
+// isAdded reports whether RunNow has set the row's due time: the spec lacks that time, and there was a command since
+// just before it.
+func (j *Job) isAdded(r row) bool {
+	followsCommand := r.due.Sub(r.attempt.commanded) < time.Minute
+	return j.hasSpec(r) && followsCommand && !j.isInSpec(r.due)
+}
+
+func (j *Job) isInSpec(due time.Time) bool {
+	return j.calendar.Next(due.Add(-time.Microsecond)).Equal(due)
+}
+
+// isTooFar reports whether the row is due after the next two due times of the spec, as if a wrong clock had planned it.
+func (j *Job) isTooFar(r row, now time.Time) bool {
+	return r.due.After(j.calendar.Next(j.calendar.Next(now)))
 }
 
 func later(a, b time.Time) time.Time {

@@ -1,0 +1,82 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/internal/jobtable"
+)
+
+// These SQLSTATEs and their classes are from PostgreSQL's manual, "PostgreSQL Error Codes".
+const (
+	codeNoTable     = "42P01"
+	codeNoKey       = "42P10"
+	codeNoRight     = "42501"
+	codeLockTimeout = "55P03"
+
+	classBadData   = "22"
+	classBadAccess = "42"
+)
+
+// code returns the SQLSTATE of an error from the server. For any other error it is empty.
+func code(err error) string {
+	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return server.Code
+	}
+	return ""
+}
+
+// isUnusable reports whether a table, its key or a right is missing. After any other error, a job that went on without
+// the table of attempts could ignore its pause.
+func isUnusable(err error) bool { return strings.HasPrefix(code(err), classBadAccess) }
+
+// isRowSecurity reports whether a policy has refused a row. That has the SQLSTATE of a missing right, but no GRANT
+// repairs it.
+func isRowSecurity(err error) bool {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && server.Code == codeNoRight && server.Routine == "ExecWithCheckOptions"
+}
+
+// explain wraps the error of one of the library's statements. It returns nil if err is nil.
+func (j *Job) explain(verb string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case code(err) == codeNoRight:
+		return fmt.Errorf("schedule: %s due time: %w", verb, refusedError{err})
+	case code(err) == codeNoKey:
+		return fmt.Errorf("schedule: %s due time: %w: the table has no primary key: unless a restore is about to add it, "+
+			"run "+addKeySQL, verb, err, j.table.name)
+	default:
+		return fmt.Errorf("schedule: %s due time: %w", verb, err)
+	}
+}
+
+// refusedError says that the role lacks a right for a statement of the library, and not for one of the job.
+type refusedError struct{ error }
+
+func (e refusedError) Unwrap() error { return e.error }
+
+// withRepair adds to a refusal all that the role lacks, so that one repair is enough.
+func (j *Job) withRepair(term context.Context, err error) error {
+	if !errors.As(err, new(refusedError)) {
+		return err
+	}
+
+	// If this exchange fails, the refusal is still worth reporting without its repair.
+	var repair string
+	_ = try(term, j.bypass(), j.firstLimit(term), unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
+		repair, err = jobtable.RepairForJobs(ctx, conn.Conn().PgConn(), j.config.Schema, j.table.name)
+		return err
+	}))
+
+	if repair == "" {
+		return err
+	}
+	return fmt.Errorf("%w: %s", err, repair)
+}
