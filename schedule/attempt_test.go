@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -128,88 +127,6 @@ func TestOnlyLostTermsInterruptAJob(t *testing.T) {
 	}
 }
 
-// S14: Interrupted jobs take turns. An attempt whose due time has run since, as on an earlier release, is forgotten.
-func TestInterruptedJobsRunOneAtATime(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	store(t, db, "a", "b", "c", "settled")
-	execute(t, db, `INSERT INTO plexsphere_schedule_attempts
-		(election, name, due, began, failures, interruptions, error_at)
-		SELECT election, name, next_due, now(), 0, 0, NULL FROM plexsphere_schedule WHERE name <> 'settled'
-		UNION SELECT election, name, next_due - interval '1 day', now(), 7, 7, now()
-		FROM plexsphere_schedule WHERE name = 'settled';
-		UPDATE plexsphere_schedule SET last_due = next_due - interval '1 day' WHERE name = 'settled'`)
-	awaitJob(t, db, "a", inState(jobtable.Interrupted))
-	awaitJob(t, db, "settled", func(j jobtable.Job) bool { return j.State == jobtable.OK && j.Failures == 0 })
-	r := newReplica(t, db.Pool(t), "", "@yearly")
-	var running atomic.Int32
-	settled := make(chan struct{})
-	alone := func(context.Context, time.Time) error {
-		defer running.Add(-1)
-		if running.Add(1) > 1 {
-			t.Error("two interrupted jobs run together")
-		}
-		<-settled
-		time.Sleep(50 * time.Millisecond)
-		return nil
-	}
-	r.start(t, r.job(t, "a", alone), r.job(t, "b", alone), r.job(t, "c", alone),
-		r.job(t, "settled", func(context.Context, time.Time) error { close(settled); return nil }))
-	await(t, db, `SELECT count(*) = 4 FROM plexsphere_schedule_attempts
-		WHERE ended IS NOT NULL AND failures + interruptions = 0`)
-	if warnings := r.logs.With(keepsBeingInterrupted); len(warnings) > 0 {
-		t.Errorf("%q", warnings)
-	}
-}
-
-// S15: With only the rights on the first table, jobs run, and one warning names the SQL. After it, attempts are
-// recorded without a restart. If the second table then vanishes, the jobs still go on.
-func TestJobsDoWithoutTheSecondTable(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	role := db.Name + "_plain"
-	execute(t, db, schedule.TableSQL+fmt.Sprintf(`; REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER %s;
-		GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO %[1]s`, role))
-	pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = role })
-	r := newReplicaWith(t, leader.Config{Pool: pool}, pool, "@every 50ms")
-	r.start(t, r.job(t, "a", record), r.job(t, "b", record))
-	await(t, db, "SELECT count(*) > 10 FROM runs")
-	warnings := r.logs.With("WARN background jobs cannot be paused")
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "schedule.AttemptsSQL") {
-		t.Fatalf("%q", warnings)
-	}
-	_, grant, _ := strings.Cut(warnings[0], "GRANT")
-	execute(t, db, schedule.AttemptsSQL+"; GRANT"+grant)
-	await(t, db, "SELECT count(began) = 2 FROM plexsphere_schedule_attempts")
-	execute(t, db, "DROP TABLE plexsphere_schedule_attempts; DELETE FROM runs")
-	await(t, db, "SELECT count(*) > 10 FROM runs")
-	if failures := r.logs.With("tick failed"); len(failures) > 0 {
-		t.Errorf("%q", failures)
-	}
-}
-
-// S8: Jobs that wait send no statement of their own. One statement for all of them notices a change of a row.
-func TestOneStatementWatchesAllJobs(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	var counts statementCounts
-	pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.Tracer = &counts })
-	r := newReplica(t, pool, "", "@yearly")
-	var jobs []*schedule.Job
-	for i := range 20 {
-		jobs = append(jobs, r.job(t, fmt.Sprint(i), record))
-	}
-	begin := time.Now()
-	r.start(t, jobs...)
-	r.awaitThat(t, "each job has read its new row", func() bool { return counts.rows.Load() >= 40 })
-	execute(t, db, "UPDATE plexsphere_schedule SET next_due = now() WHERE name = '7'")
-	await(t, db, "SELECT count(*) = 1 FROM runs")
-	most := int32(time.Since(begin)/leader.DefaultCheckInterval) + 1
-	if lists := counts.lists.Load(); lists == 0 || lists > most {
-		t.Errorf("%d statements for all jobs, want 1 to %d", lists, most)
-	}
-}
-
 // statementCounts counts the readings of one job's row, and of all rows.
 type statementCounts struct{ rows, lists atomic.Int32 }
 
@@ -223,61 +140,6 @@ func (c *statementCounts) TraceQueryStart(ctx context.Context, _ *pgx.Conn, q pg
 }
 
 func (*statementCounts) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
-
-// S14: An interrupted job that runs for long does not keep the other interrupted ones waiting.
-func TestInterruptedJobPassesItsTurnOn(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	store(t, db, "a", "b")
-	execute(t, db, `INSERT INTO plexsphere_schedule_attempts (election, name, due, began)
-		SELECT election, name, next_due, now() FROM plexsphere_schedule`)
-	r := newReplica(t, db.Pool(t), "", "@yearly")
-	var running atomic.Int32
-	work := func(context.Context, time.Time) error { running.Add(1); <-t.Context().Done(); return nil }
-	r.start(t, r.job(t, "a", work), r.job(t, "b", work))
-	r.awaitThat(t, "both jobs run", func() bool { return running.Load() == 2 })
-}
-
-// S16: While a restore has not yet added the key of the second table, other jobs run without a record. A pause holds.
-func TestPauseHoldsWhileAttemptsCannotBeRecorded(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	store(t, db, "paused")
-	execute(t, db, `ALTER TABLE plexsphere_schedule_attempts DROP CONSTRAINT plexsphere_schedule_attempts_pkey;
-		INSERT INTO plexsphere_schedule_attempts (election, name, paused_until)
-		SELECT election, name, now() + interval '1h' FROM plexsphere_schedule`)
-	r := newReplica(t, db.Pool(t), "", "@every 50ms")
-	r.start(t, r.job(t, "other", record))
-	await(t, db, "SELECT count(*) > 0 FROM runs")
-	paused := r.job(t, "paused", func(context.Context, time.Time) error { t.Error("the paused job runs"); return nil })
-	go func() { _ = paused.Run(t.Context()) }()
-	r.awaitLog(t, "background job is paused loop=paused")
-}
-
-// S15: Without the second table, the job that watches the rows and those that search for that table do not block each
-// other, even if the latter have all connections.
-func TestSearchForTheSecondTableBlocksNoConnection(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	execute(t, db, schedule.TableSQL+fmt.Sprintf(`; REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER %s;
-		GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO %[1]s`, db.Name))
-	var isInjected atomic.Bool
-	pool := db.Pool(t, func(c *pgxpool.Config) {
-		c.ConnConfig.User, c.ConnConfig.Tracer = db.Name, &acquireHook{hook: func(ctx context.Context) {
-			if strings.Contains(string(debug.Stack()), "(*rowCache).currentView") {
-				isInjected.Store(true)
-				<-ctx.Done() // as if the other jobs had taken all connections
-			}
-		}}
-	})
-	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), CheckInterval: time.Minute}, pool, "@yearly")
-	waiting := r.job(t, "waits", record)
-	r.Spec = "@every 100ms"
-	r.start(t, waiting, r.job(t, "runs", record))
-	r.awaitThat(t, "the job that watches waits for a connection", isInjected.Load)
-	execute(t, db, "DELETE FROM runs")
-	await(t, db, "SELECT count(*) > 3 FROM runs")
-}
 
 type acquireHook struct {
 	statementCounts

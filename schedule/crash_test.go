@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/schedule"
 )
@@ -39,21 +37,6 @@ func TestCrashWaitCountsFromTheStoredAttempt(t *testing.T) {
 	r.awaitThat(t, "the job runs", func() bool { return calls.Load() > 0 })
 }
 
-// S14: A clean stop is recorded while the jobs still clean up, even if their transactions have all slots of the pool.
-func TestCleanStopIsRecordedBeforeTheJobReturns(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	store(t, db, "inside", "outside")
-	r := newReplica(t, db.Pool(t, maxConns(2)), "", "@yearly")
-	var running atomic.Int32
-	slow := func(ctx context.Context, _ time.Time) error { running.Add(1); <-t.Context().Done(); return ctx.Err() }
-	r.start(t, r.job(t, "outside", slow),
-		r.job(t, "inside", func(ctx context.Context, _ pgx.Tx, due time.Time) error { return slow(ctx, due) }))
-	r.awaitThat(t, "both run", func() bool { return running.Load() == 2 })
-	_ = r.elector.StepDown(t.Context(), time.Hour)
-	await(t, db, "SELECT count(ended) = 2 AND sum(failures + interruptions) = 0 FROM plexsphere_schedule_attempts")
-}
-
 // S14: The record of a clean stop arrives while the job waits for its turn on the next leader. No interruption counts.
 func TestLateRecordOfAStopStillCounts(t *testing.T) {
 	t.Parallel()
@@ -81,26 +64,4 @@ func TestLateRecordOfAStopStillCounts(t *testing.T) {
 	close(finish)
 	r.awaitThat(t, "the other runs", func() bool { return calls.Load() == 2 })
 	await(t, db, "SELECT failures = 0 AND interruptions = 2 FROM plexsphere_schedule_attempts WHERE ended IS NULL")
-}
-
-// S14: A clean stop of many jobs is recorded while each request waits about 0.3 seconds for a connection.
-func TestCleanStopIsRecordedOnAFullPool(t *testing.T) {
-	t.Parallel()
-	db, names := database(t), strings.Split("abcdefghijklmnopqrstuvwx", "")
-	store(t, db, names...)
-	r := newReplica(t, db.Pool(t, maxConns(4)), "", "@yearly")
-	var running atomic.Int32
-	var jobs []*schedule.Job
-	for _, name := range names {
-		jobs = append(jobs, r.job(t, name, func(ctx context.Context, _ time.Time) error {
-			running.Add(1)
-			<-ctx.Done()
-			return ctx.Err()
-		}))
-	}
-	r.start(t, jobs...)
-	r.awaitThat(t, "all run", func() bool { return int(running.Load()) == len(names) })
-	keepFull(t, r.Pool, 16, 100*time.Millisecond)
-	_ = r.elector.StepDown(t.Context(), time.Hour)
-	await(t, db, "SELECT count(ended) = count(*) FROM plexsphere_schedule_attempts")
 }

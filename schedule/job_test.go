@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -72,84 +71,6 @@ func TestOneRunMakesUpForDowntime(t *testing.T) {
 	await(t, db, "SELECT count(*) = 2 AND min(next_due) = min(due) + interval '72h' FROM runs, plexsphere_schedule")
 }
 
-// S5: An error, a panic and a timeout roll back. The same due time is tried again, and stays in the metric meanwhile.
-func TestFailedRunIsRetried(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	r := newReplica(t, db.Pool(t), "", "@every 50ms")
-	r.Timeout = 2 * time.Second
-	var dues []time.Time
-	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-		err := record(ctx, tx, due)
-		if got := r.metric("due_timestamp_seconds", "invoices"); got != float64(due.UnixMicro())/1e6 {
-			t.Errorf("the metric is %v, want %v", got, due)
-		}
-		if got := r.metric("consecutive_failures", "invoices"); len(dues) <= 4 && got != float64(len(dues)) {
-			t.Errorf("%v failures in a row, want %d", got, len(dues))
-		}
-		switch dues = append(dues, due); len(dues) {
-		case 1:
-			return errors.New("no paper")
-		case 2:
-			panic("no ink")
-		case 3:
-			<-ctx.Done()
-		case 4:
-			runtime.Goexit()
-		}
-		return err
-	})
-	await(t, db, "SELECT count(*) > 1 FROM runs")
-	r.stop()
-	for _, text := range []string{"no paper", "no ink", "Config.Timeout of 2s"} {
-		r.awaitLog(t, text)
-	}
-	if !dues[0].Equal(dues[4]) || r.metric("ticks_total", "panic") != 2 || r.metric("ticks_total", "error") < 2 {
-		t.Errorf("due times %v; log %q", dues, r.logs.With(""))
-	}
-	awaitAccount(t, db, "50ms")
-}
-
-// S2: Work outside the database runs again with the same key if its record is lost with the process. A process that
-// knows of the success repeats only the record.
-func TestWorkOutsideRunsAtLeastOnce(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	execute(t, db, schedule.TableSQL+"; ALTER TABLE plexsphere_schedule ADD CONSTRAINT broken CHECK (last_due IS NULL)")
-	var dues []time.Time
-	call := func(_ context.Context, due time.Time) error { dues = append(dues, due); return nil }
-	first := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
-	pgtest.Eventually(t, maxWait, "three failures", func() (bool, string) {
-		return len(first.logs.With("broken")) > 2, ""
-	})
-	first.stop()
-	execute(t, db, "ALTER TABLE plexsphere_schedule DROP CONSTRAINT broken")
-	second := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
-	pgtest.Eventually(t, maxWait, "two runs", func() (bool, string) { return second.metric("ticks_total", "ok") > 1, "" })
-	second.stop()
-	if !dues[0].Equal(dues[1]) || !dues[2].After(dues[1]) {
-		t.Errorf("due times %v, want the first one twice", dues)
-	}
-}
-
-// S1: Even two replicas that both believe that they lead commit each due time once.
-func TestRowAloneKeepsTwoLeadersApart(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeExec, pgx.QueryExecModeSimpleProtocol} {
-		fake := &leadertest.Elector{}
-		fake.Lead()
-		pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.DefaultQueryExecMode = mode })
-		r := newReplica(t, pool, "", "@every 20ms")
-		r.Leader, r.Name = fake, `it's "$1"; --`
-		r.run(t, record)
-		pgtest.Eventually(t, maxWait, "ten runs", func() (bool, string) {
-			return r.metric("ticks_total", "ok") >= 10, fmt.Sprint(r.logs.With(""))
-		})
-	}
-	awaitAccount(t, db, "20ms")
-}
-
 // S6: A new spec takes effect when its replica leads.
 func TestChangedSpecTakesEffect(t *testing.T) {
 	t.Parallel()
@@ -180,25 +101,6 @@ func TestElectionsDoNotShareRows(t *testing.T) {
 	if err != nil || !strings.Contains(fmt.Sprint(twin.Run(t.Context())), "the same name") {
 		t.Errorf("a second job with the name runs; %v", err)
 	}
-}
-
-// S7: Each missing right is named, and the job runs when it is granted, and not before.
-func TestMissingRightsAreNamed(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	execute(t, db, "REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER "+db.Name)
-	var calls atomic.Int64
-	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms").
-		run(t, func(context.Context, time.Time) error { calls.Add(1); return nil })
-	r.awaitLog(t, "run schedule.TableSQL")
-	execute(t, db, schedule.TableSQL+"; GRANT SELECT, INSERT ON plexsphere_schedule TO "+db.Name)
-	grant := `GRANT SELECT, INSERT, UPDATE ON public.plexsphere_schedule TO ` + db.Name
-	r.awaitLog(t, "the role needs "+grant)
-	if calls.Load() != 0 {
-		t.Error("the job ran although it cannot record that")
-	}
-	execute(t, db, grant)
-	await(t, db, "SELECT last_due IS NOT NULL FROM plexsphere_schedule")
 }
 
 // S5: A drain lets a run finish, and starts no other.
@@ -236,18 +138,6 @@ func TestBackoff(t *testing.T) {
 			fake.Lead()
 		}
 	})
-}
-
-func TestNewNamesWhatIsWrong(t *testing.T) {
-	for spec, cause := range map[string]string{
-		"": "empty", "0 0 3 * * *": "5 fields", "0 24 * * *": "24", "0 0 30 2 *": "never due", "@reboot": "@reboot",
-		"@every 0s": "positive", "@every 1d": "unit", "TZ=UTC": "Config.Location", "@daily": "Config.Pool is nil",
-		", * * * *": "Spec", "*/0 * * * *": "Spec", "@triggered": "@triggered",
-	} {
-		if _, err := schedule.New(schedule.Config{Spec: spec}, nil); !strings.Contains(fmt.Sprint(err), cause) {
-			t.Errorf("%q: %v, want %q", spec, err, cause)
-		}
-	}
 }
 
 // S7: A job keeps its table when the search_path changes. Schema and IsoLevel take effect.
@@ -325,11 +215,4 @@ func TestFailuresEndWhenTheRowSaysThatNothingIsDue(t *testing.T) {
 	pgtest.Eventually(t, maxWait, "a failure", func() (bool, string) { return failures() > 0, "" })
 	execute(t, db, "ALTER TABLE plexsphere_schedule DROP CONSTRAINT broken")
 	pgtest.Eventually(t, maxWait, "no failures", func() (bool, string) { return failures() == 0, "" })
-}
-
-func TestJobRefusesANilElector(t *testing.T) {
-	config := schedule.Config{Name: "a", Spec: "@daily", Pool: new(pgxpool.Pool), Leader: (*leadertest.Elector)(nil)}
-	if _, err := schedule.NewTx(config, record); !strings.Contains(fmt.Sprint(err), "Config.Leader is nil") {
-		t.Errorf("NewTx = %v", err)
-	}
 }

@@ -2,7 +2,9 @@ package schedule_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,7 +14,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/schedule"
 )
 
 // statementHook calls a function before each statement that contains the text.
@@ -92,4 +96,64 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 			}
 		})
 	}
+}
+
+// S2: Work outside the database runs again with the same key if its record is lost with the process. A process that
+// knows of the success repeats only the record.
+func TestWorkOutsideRunsAtLeastOnce(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, schedule.TableSQL+"; ALTER TABLE plexsphere_schedule ADD CONSTRAINT broken CHECK (last_due IS NULL)")
+	var dues []time.Time
+	call := func(_ context.Context, due time.Time) error { dues = append(dues, due); return nil }
+	first := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
+	pgtest.Eventually(t, maxWait, "three failures", func() (bool, string) {
+		return len(first.logs.With("broken")) > 2, ""
+	})
+	first.stop()
+	execute(t, db, "ALTER TABLE plexsphere_schedule DROP CONSTRAINT broken")
+	second := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, call)
+	pgtest.Eventually(t, maxWait, "two runs", func() (bool, string) { return second.metric("ticks_total", "ok") > 1, "" })
+	second.stop()
+	if !dues[0].Equal(dues[1]) || !dues[2].After(dues[1]) {
+		t.Errorf("due times %v, want the first one twice", dues)
+	}
+}
+
+// S5: An error, a panic and a timeout roll back. The same due time is tried again, and stays in the metric meanwhile.
+func TestFailedRunIsRetried(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	r := newReplica(t, db.Pool(t), "", "@every 50ms")
+	r.Timeout = 2 * time.Second
+	var dues []time.Time
+	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
+		err := record(ctx, tx, due)
+		if got := r.metric("due_timestamp_seconds", "invoices"); got != float64(due.UnixMicro())/1e6 {
+			t.Errorf("the metric is %v, want %v", got, due)
+		}
+		if got := r.metric("consecutive_failures", "invoices"); len(dues) <= 4 && got != float64(len(dues)) {
+			t.Errorf("%v failures in a row, want %d", got, len(dues))
+		}
+		switch dues = append(dues, due); len(dues) {
+		case 1:
+			return errors.New("no paper")
+		case 2:
+			panic("no ink")
+		case 3:
+			<-ctx.Done()
+		case 4:
+			runtime.Goexit()
+		}
+		return err
+	})
+	await(t, db, "SELECT count(*) > 1 FROM runs")
+	r.stop()
+	for _, text := range []string{"no paper", "no ink", "Config.Timeout of 2s"} {
+		r.awaitLog(t, text)
+	}
+	if !dues[0].Equal(dues[4]) || r.metric("ticks_total", "panic") != 2 || r.metric("ticks_total", "error") < 2 {
+		t.Errorf("due times %v; log %q", dues, r.logs.With(""))
+	}
+	awaitAccount(t, db, "50ms")
 }

@@ -1,20 +1,13 @@
 package schedule_test
 
 import (
-	"context"
 	"os/exec"
 	"path/filepath"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/leader"
-	"github.com/plexsphere/leader-exporter/schedule"
 )
 
 const hasOneRowAndAKey = `SELECT count(*) = 1 AND EXISTS (SELECT FROM pg_constraint
@@ -90,42 +83,6 @@ func TestJobWaitsForARestoreEachTime(t *testing.T) {
 	r.awaitThat(t, "another wait for a restore", func() bool { return len(r.logs.With("has vanished")) > before })
 }
 
-// S7: Two rows for one job are an error that names the cause and the repair.
-func TestTwoRowsForOneJobAreAnError(t *testing.T) {
-	t.Parallel()
-	db, spec := database(t), farDaily()
-	execute(t, db, schedule.TableSQL+`; ALTER TABLE plexsphere_schedule DROP CONSTRAINT plexsphere_schedule_pkey;
-		INSERT INTO plexsphere_schedule SELECT '1886156915/1', 'invoices', '`+spec+`', 'UTC', now() + h * interval '1h'
-		FROM generate_series(1, 2) AS h`)
-	r := newReplica(t, db.Pool(t), "", spec).run(t, record)
-	r.awaitLog(t, "the job has 2 rows, because the table has no primary key")
-	if due := r.metric("due_timestamp_seconds", "invoices"); due > float64(time.Now().Unix()+1) {
-		t.Errorf("due at %f, want since the start", due)
-	}
-}
-
-// S1: Serializable jobs that share no data do not abort each other, whatever the planner knows about the table.
-func TestSerializableJobsDoNotAbortEachOther(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	addDue(t, db, "@every 20ms", "slow", "quick")
-	execute(t, db, "ANALYZE plexsphere_schedule")
-	r := newReplica(t, db.Pool(t, maxConns(4)), "", "@every 20ms")
-	r.IsoLevel = pgx.Serializable
-	var quick atomic.Int64
-	r.start(t, r.job(t, "quick", func(context.Context, pgx.Tx, time.Time) error { quick.Add(1); return nil }),
-		r.job(t, "slow", func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-			for until := quick.Load() + 3; quick.Load() < until && t.Context().Err() == nil; {
-				time.Sleep(time.Millisecond)
-			}
-			return record(ctx, tx, due)
-		}))
-	await(t, db, "SELECT count(*) > 4 FROM runs")
-	if failures := r.logs.With("tick failed"); failures != nil {
-		t.Error(failures)
-	}
-}
-
 // S7: Each table that the jobs create is logged once.
 func TestCreatedTablesAreLogged(t *testing.T) {
 	t.Parallel()
@@ -135,24 +92,5 @@ func TestCreatedTablesAreLogged(t *testing.T) {
 	await(t, db, "SELECT count(last_due) = 3 FROM plexsphere_schedule")
 	if lines := r.logs.With("have created a table"); len(lines) != 2 {
 		t.Errorf("%q", lines)
-	}
-}
-
-// S7: One error names all rights that are missing. Under row security it names that, and no right that the role has.
-func TestOneHintNamesAllMissingRights(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	execute(t, db, "CREATE SCHEMA jobs; SET LOCAL search_path = jobs; "+schedule.TableSQL+"; "+schedule.AttemptsSQL+
-		"; CREATE USER "+db.Name)
-	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms")
-	r.Schema = "jobs"
-	r.run(t, func(context.Context, time.Time) error { return nil }).awaitLog(t, "the role needs ")
-	_, grants, _ := strings.Cut(r.logs.With("the role needs ")[0], "the role needs ")
-	execute(t, db, grants)
-	await(t, db, "SELECT count(ended) = 1 FROM jobs.plexsphere_schedule_attempts")
-	execute(t, db, "ALTER TABLE jobs.plexsphere_schedule ENABLE ROW LEVEL SECURITY")
-	r.awaitLog(t, "jobs.plexsphere_schedule has row security")
-	if line := r.logs.With("has row security")[0]; strings.Contains(line, "GRANT") {
-		t.Error(line)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"github.com/plexsphere/leader-exporter/leader/leadertest"
 	"github.com/plexsphere/leader-exporter/schedule"
 )
@@ -46,4 +48,23 @@ func TestStoredDueTimeOfTheEarlierMeaningRuns(t *testing.T) {
 	newReplica(t, db.Pool(t), "", spec).run(t, record)
 	await(t, db, `SELECT due = '2026-01-04 09:00Z' AND next_due > now()
 		AND extract(dow FROM next_due AT TIME ZONE 'UTC') IN (1, 3, 5) FROM runs, plexsphere_schedule`)
+}
+
+func TestNewNamesWhatIsWrong(t *testing.T) {
+	for spec, cause := range map[string]string{
+		"": "empty", "0 0 3 * * *": "5 fields", "0 24 * * *": "24", "0 0 30 2 *": "never due", "@reboot": "@reboot",
+		"@every 0s": "positive", "@every 1d": "unit", "TZ=UTC": "Config.Location", "@daily": "Config.Pool is nil",
+		", * * * *": "Spec", "*/0 * * * *": "Spec", "@triggered": "@triggered",
+	} {
+		if _, err := schedule.New(schedule.Config{Spec: spec}, nil); !strings.Contains(fmt.Sprint(err), cause) {
+			t.Errorf("%q: %v, want %q", spec, err, cause)
+		}
+	}
+}
+
+func TestJobRefusesANilElector(t *testing.T) {
+	config := schedule.Config{Name: "a", Spec: "@daily", Pool: new(pgxpool.Pool), Leader: (*leadertest.Elector)(nil)}
+	if _, err := schedule.NewTx(config, record); !strings.Contains(fmt.Sprint(err), "Config.Leader is nil") {
+		t.Errorf("NewTx = %v", err)
+	}
 }

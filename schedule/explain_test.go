@@ -1,0 +1,51 @@
+package schedule_test
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/schedule"
+)
+
+// S7: Each missing right is named, and the job runs when it is granted, and not before.
+func TestMissingRightsAreNamed(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, "REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER "+db.Name)
+	var calls atomic.Int64
+	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms").
+		run(t, func(context.Context, time.Time) error { calls.Add(1); return nil })
+	r.awaitLog(t, "run schedule.TableSQL")
+	execute(t, db, schedule.TableSQL+"; GRANT SELECT, INSERT ON plexsphere_schedule TO "+db.Name)
+	grant := `GRANT SELECT, INSERT, UPDATE ON public.plexsphere_schedule TO ` + db.Name
+	r.awaitLog(t, "the role needs "+grant)
+	if calls.Load() != 0 {
+		t.Error("the job ran although it cannot record that")
+	}
+	execute(t, db, grant)
+	await(t, db, "SELECT last_due IS NOT NULL FROM plexsphere_schedule")
+}
+
+// S7: One error names all rights that are missing. Under row security it names that, and no right that the role has.
+func TestOneHintNamesAllMissingRights(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	execute(t, db, "CREATE SCHEMA jobs; SET LOCAL search_path = jobs; "+schedule.TableSQL+"; "+schedule.AttemptsSQL+
+		"; CREATE USER "+db.Name)
+	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms")
+	r.Schema = "jobs"
+	r.run(t, func(context.Context, time.Time) error { return nil }).awaitLog(t, "the role needs ")
+	_, grants, _ := strings.Cut(r.logs.With("the role needs ")[0], "the role needs ")
+	execute(t, db, grants)
+	await(t, db, "SELECT count(ended) = 1 FROM jobs.plexsphere_schedule_attempts")
+	execute(t, db, "ALTER TABLE jobs.plexsphere_schedule ENABLE ROW LEVEL SECURITY")
+	r.awaitLog(t, "jobs.plexsphere_schedule has row security")
+	if line := r.logs.With("has row security")[0]; strings.Contains(line, "GRANT") {
+		t.Error(line)
+	}
+}
