@@ -74,7 +74,7 @@ func (t *lockTracker) questions() (questions []question) {
 // from leading, such as psql, often gives up the lock and lives on.
 func (l *trackedLock) needsReading() bool {
 	o := l.previous
-	return o.holder == nil || o.holder.PID == 0 || o.sessionEnded || o.waits ||
+	return o.holder == nil || o.holder.PID == 0 || o.sessionEnded || o.waits || o.mayWait() ||
 		!l.state.Verdict.Leads() && l.key.IsElection() && !o.canAsk
 }
 

@@ -37,7 +37,8 @@
 // polls too rarely to see each check, or if the real interval is less than half the configured one. That rarely
 // matters, because PostgreSQL ends the session of such a holder after four silent intervals.
 //
-// If the Watcher cannot see a holder's statements, it cannot detect that the holder is silent or waiting.
+// If the Watcher cannot see a holder's statements, it cannot detect that the holder is silent or waiting. If it
+// only cannot see the transactions for which the holder waits, it needs two polls.
 //
 // # The next poll
 //

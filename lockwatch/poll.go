@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/private"
 )
 
 // poll polls once and publishes the result.
@@ -135,6 +137,7 @@ func (w *Watcher) publish(next Snapshot, took time.Duration) {
 	next.validity = staleAfter*w.cfg.PollInterval + next.lastPollTime
 
 	next.Locks = w.locks.states()
+	next.mayHideWait = private.New(w.locks.mayHideWait())
 	next.fillDeprecated(took)
 
 	w.snapshot.Store(&next)

@@ -9,10 +9,11 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
+	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// Poll polls each target in the file once, and returns the state of all locks.
+// Poll polls each target in the file, and returns the state of all locks.
 func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) []status.Lock {
 	all := cfg.targets(file)
 	found := make([][]status.Lock, len(all))
@@ -21,13 +22,31 @@ func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) 
 	for i, t := range all {
 		polling.Go(func() {
 			watcher := t.newWatcher(ctx, lockwatch.Config{Logger: slog.New(slog.DiscardHandler)})
-			snapshot, _ := watcher.Poll(ctx) // the snapshot contains the error
-			found[i] = t.statusTarget(wasHeld).LockStates(snapshot)
+			found[i] = t.statusTarget(wasHeld).LockStates(pollForVerdict(ctx, watcher))
 		})
 	}
 	polling.Wait()
 
 	return slices.Concat(found...)
+}
+
+// pollForVerdict polls once. It polls again if only that can tell a new leader from a replica that waits for its term.
+// If a poll fails, the snapshot contains the error.
+func pollForVerdict(ctx context.Context, watcher *lockwatch.Watcher) lockwatch.Snapshot {
+	const pause = 250 * time.Millisecond // a replica that waits sends a statement every 20 milliseconds
+
+	snapshot, _ := watcher.Poll(ctx)
+	mayHideWait := private.Get[bool](snapshot)
+	if !mayHideWait {
+		return snapshot
+	}
+
+	pausing, cancel := context.WithTimeout(ctx, pause)
+	defer cancel()
+	<-pausing.Done()
+
+	snapshot, _ = watcher.Poll(ctx)
+	return snapshot
 }
 
 // Watch polls the targets in the file until ctx ends. It calls show after each poll, from several goroutines at once.
