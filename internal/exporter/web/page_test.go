@@ -15,8 +15,10 @@ import (
 )
 
 // pageText returns the text of the status page, without its tags.
-func pageText(response *httptest.ResponseRecorder) string {
-	plain := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(response.Body.String(), " ")
+func pageText(response *httptest.ResponseRecorder) string { return plainText(response.Body.String()) }
+
+func plainText(html string) string {
+	plain := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(html, " ")
 	return regexp.MustCompile(`\s+`).ReplaceAllString(plain, " ")
 }
 
@@ -37,7 +39,6 @@ func TestStatusPageShowsWhoLeadsOrWhyThatIsUnknown(t *testing.T) {
 	response := r.get("/")
 	got := pageText(response)
 	for _, want := range []string{
-		"This page shows only the lock holder.",
 		"Database db , lock leader , key 1886156915/1 , target held plexsphere-1 leads , for 25 hours",
 		"First seen " + start.UTC().Format("2006-01-02 15:04 UTC") + " Last statement 1 second ago " +
 			"Waiting sessions 2",
@@ -141,5 +142,24 @@ func TestTimelineOfABusyLockIsTruncated(t *testing.T) {
 	}
 	if got := strings.Count(busy, "busy-one, "); got != 1000 || !strings.Contains(busy, cut) {
 		t.Errorf("the busy lock has %d bars, want 1000, and that there are more", got)
+	}
+}
+
+func TestStatusPageBeginsWithWhoLeads(t *testing.T) {
+	for beginning, targets := range map[string][]string{
+		"Database db , lock leader , key 1886156915/1 , target held api-1 leads": {"held"},
+		"1 of 2 locks have a leader": {"held", "new"},
+	} {
+		r := newRig(t, targets...)
+		r.poll(t, "held", heldBy(7, "api-1", time.Now(), true))
+		_, body, _ := strings.Cut(r.get("/").Body.String(), "<body>")
+
+		if got := strings.TrimSpace(plainText(body)); !strings.HasPrefix(got, beginning) {
+			t.Errorf("the page does not begin with %q:\n%s", beginning, got)
+		}
+		belowLocks := body[strings.LastIndex(body, "</section>"):]
+		if !strings.Contains(belowLocks, "To detect two leaders") {
+			t.Errorf("the sentence about two leaders is not below the locks:\n%s", body)
+		}
 	}
 }
