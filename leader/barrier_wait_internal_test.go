@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -9,8 +10,8 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// R29: A new leader ends a session that is in the transaction that it saw. It spares a session that has begun another
-// transaction meanwhile, and does not say that it cannot end that one.
+// R29: A new leader ends a session that is in the transaction that it saw twice. It spares a session that has begun
+// another transaction meanwhile, and does not say that it cannot end that one.
 func TestPostgresSuccessorSparesTheNextTransactionOfASession(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -48,7 +49,16 @@ func TestPostgresSuccessorSparesTheNextTransactionOfASession(t *testing.T) {
 	if _, err := tx.Exec(t.Context(), "SELECT 1"); err != nil {
 		t.Errorf("the next transaction of the session: %v", err)
 	}
-	if !e.endBlocker(t.Context(), look()) {
+
+	next := []holder{look()}
+	if left := e.endBlockers(t.Context(), next, []holder{seen}); !slices.Equal(left, next) {
+		t.Errorf("%v are left, want the transaction that the new leader has seen only once", left)
+	}
+	if _, err := tx.Exec(t.Context(), "SELECT 1"); err != nil {
+		t.Fatalf("the transaction that the new leader has seen only once: %v", err)
+	}
+
+	if left := e.endBlockers(t.Context(), []holder{look()}, next); len(left) > 0 {
 		t.Error("the session was not ended")
 	}
 	if _, err := tx.Exec(t.Context(), "SELECT 1"); err == nil {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
@@ -49,4 +50,32 @@ func TestPostgresStandbyLogsThatPreparedTransactionHasTheLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitLeader(t, r)
+}
+
+// A replica that has led logs again who has the lock when it is a standby again.
+func TestPostgresFormerLeaderLogsWhoHasTheLockNow(t *testing.T) {
+	t.Parallel()
+	db := pgtest.Database(t)
+	holdAs := func(name string) *pgx.Conn {
+		t.Helper()
+		conn := db.Connect(t)
+		if _, err := conn.Exec(t.Context(), "SET application_name = "+name); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := conn.Exec(t.Context(), "SELECT pg_advisory_lock(1886156915, 1)"); err != nil {
+			t.Fatal(err)
+		}
+		return conn
+	}
+
+	first := holdAs("first")
+	r := newReplica(t, db.Pool(t), shortInterval).run(t)
+	awaitLog(t, r, "(first)")
+	first.Close(t.Context())
+	awaitLeader(t, r)
+
+	r.stopped()
+	holdAs("second")
+	r.run(t)
+	awaitLog(t, r, "(second)")
 }

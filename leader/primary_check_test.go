@@ -66,6 +66,39 @@ func TestLeaderLeavesAServerThatNewConnectionsDoNotReach(t *testing.T) {
 	}
 }
 
+// R31: The pool's idle connections lead to the old server too, so the leader closes them when it gives the lock up.
+func TestLeaderClosesIdleConnectionsToTheOldServer(t *testing.T) {
+	inBubble(t, func(t *testing.T, server *leadertest.Server) {
+		time.Sleep(time.Second)
+		other := leadertest.NewServer(t) // started later
+		toOther := other.Client("a").Pool(t).Config().ConnConfig.DialFunc
+		var moved atomic.Bool
+		pool := server.Client("a").Pool(t, func(c *pgxpool.Config) {
+			toServer := c.ConnConfig.DialFunc
+			c.ConnConfig.DialFunc = func(ctx context.Context, network, addr string) (net.Conn, error) {
+				if moved.Load() {
+					return toOther(ctx, network, addr)
+				}
+				return toServer(ctx, network, addr)
+			}
+		})
+
+		a := newReplica(t, pool, interval).run(t)
+		synctest.Wait()
+		release := exhaust(t, pool)
+		release()
+		if idle := pool.Stat().IdleConns(); idle != pool.Config().MaxConns {
+			t.Fatalf("%d idle connections, want a full pool", idle)
+		}
+
+		moved.Store(true)
+		timeUntil(time.Now(), func() bool { return len(a.logs.With("new connections reach another server")) > 0 })
+		if left := server.Sessions(); left != 0 {
+			t.Errorf("%d sessions are left on the old server, want none", left)
+		}
+	})
+}
+
 // R10, R31: If a new connection hangs during the primary check, a stop or a step-down does not wait for it. There is
 // time to unlock. This holds for both context watchers.
 func TestReleaseDuringPrimaryCheckUnlocksAtOnce(t *testing.T) {
