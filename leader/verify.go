@@ -34,6 +34,7 @@ func (r *runner) verify(ctx, checkCtx context.Context) (*term, error) {
 		return nil, err
 	}
 
+	r.held.lastGoodCheck = sent
 	r.elector.renew(t, sent)
 	return t, nil
 }
@@ -54,4 +55,13 @@ func (r *runner) verifyHeld(checkCtx context.Context, t *term) error {
 		return context.Cause(checkCtx)
 	}
 	return err
+}
+
+const hintChecksAnsweredElsewhere = "the checks were answered, but not by the lock's session: " +
+	"if a proxy such as Pgpool-II balances reads, make it send all statements of this pool to the primary"
+
+// checksWereAnsweredElsewhere reports whether the server has ended the lock session as idle, although a recent check
+// was answered. The server waits for four intervals, so the last check of a leader that was paused or cut off is stale.
+func (r *runner) checksWereAnsweredElsewhere(cause error) bool {
+	return isIdleSessionTimeout(cause) && !r.elector.isStale(r.held.lastGoodCheck)
 }
