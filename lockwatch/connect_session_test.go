@@ -79,13 +79,20 @@ func TestPollIsIndependentOfEncodingAndSettings(t *testing.T) {
 	}
 	defer holder.Close(context.Background())
 	exec(t, holder, takeLock)
+
+	settings := []string{
+		"backslash_quote = off", "client_encoding = LATIN1", "DateStyle = 'German, DMY'", "TimeZone = 'Asia/Kolkata'",
+		"search_path = public",
+	}
+	const oldStrings = "standard_conforming_strings = off"
+	if _, err := admin.Exec(t.Context(), "SET LOCAL "+oldStrings); err == nil { // PostgreSQL 19 refuses it
+		settings = append(settings, oldStrings)
+	}
+
 	for _, encoding := range []string{"UTF8", "LATIN1", "SQL_ASCII"} {
 		name := "in_" + strings.ToLower(encoding)
 		exec(t, admin, "CREATE DATABASE "+name+" ENCODING '"+encoding+"' LC_COLLATE 'C' LC_CTYPE 'C' TEMPLATE template0")
-		for _, setting := range []string{
-			"standard_conforming_strings = off", "backslash_quote = off", "client_encoding = LATIN1",
-			"DateStyle = 'German, DMY'", "TimeZone = 'Asia/Kolkata'", "search_path = public",
-		} {
+		for _, setting := range settings {
 			exec(t, admin, "ALTER DATABASE "+name+" SET "+setting)
 		}
 		s, err := newWatcher(t, leaderLock(server.DSN(name), odd)).Poll(t.Context())
