@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -66,6 +67,7 @@ func (p *program) printRules(context.Context) int {
 		return p.fail("rules: %v", err)
 	}
 	p.warnOfOtherLocks()
+	p.warnOfRunbookURL()
 	return exitOK
 }
 
@@ -81,6 +83,20 @@ func (p *program) warnOfOtherLocks() {
 			p.fail("warning: these rules cover the lock %q, but not %q. For that, generate another file with --lock=%[2]q",
 				covered, name)
 		}
+	}
+}
+
+// warnOfRunbookURL only warns, because some servers expect the file's path in the query or the fragment. It does not
+// print the address, which can contain a secret.
+func (p *program) warnOfRunbookURL() {
+	base := p.rules.RunbookBaseURL
+
+	if strings.ContainsAny(base, "?#") {
+		p.fail("warning: --runbook-base-url has a query or a fragment, and each link appends /NAME.md to it: " +
+			"remove it, unless it ends with the folder's path")
+	}
+	if address, err := url.Parse(base); err == nil && address.User != nil {
+		p.fail("warning: --runbook-base-url has a user or a password, which the rules and each notification will show")
 	}
 }
 
