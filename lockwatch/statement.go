@@ -29,11 +29,12 @@ const pollSQL sqlblock.Block = `
 	$selectColumns
 	FROM (
 		SELECT count(*) AS locks, (pg_control_system()).system_identifier,
-			-- Keep the rows that can belong to a watched lock or its barrier.
+			-- Keep the rows that can belong to a watched lock or its barrier. Extensions use other values of objsubid.
 			array_agg(l) FILTER (
 				WHERE l.locktype = 'advisory' AND l.classid = ANY ('{$classids}') AND l.objid = ANY ('{$objids}')
+						AND l.objsubid IN (1, 2)
 					OR l.locktype = 'advisory' AND l.classid = ANY ('{$barrierClassids}') AND l.objid = 0
-						AND l.mode = 'ShareLock'
+						AND l.objsubid = 1 AND l.mode = 'ShareLock'
 					-- Only prepared transactions have locks without a pid. This one has the transaction's id.
 					OR l.pid IS NULL AND l.locktype = 'transactionid'
 			) AS watched,

@@ -439,3 +439,27 @@ func TestStatusPageNamesLocksUntilTheKeyHasBeenHeld(t *testing.T) {
 	e.reload(t)
 	e.awaitBody(t, "/", hint)
 }
+
+// The extension holds one lock with the numbers of a held key, and one with those of a free key.
+func TestLocksAndCheckIgnoreTheLocksOfAnExtension(t *testing.T) {
+	db := ownDatabase(t, nil)
+	extension := lockAs(t, db, "extension", "SELECT pg_advisory_lock(1000::int8 << 32), pg_advisory_lock(7)")
+	db.ShowAsExtension(t, extension.PgConn().PID())
+	lockAs(t, db, "shop", "SELECT pg_advisory_lock(1000, 0), pg_advisory_lock(42)")
+
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	t.Setenv("LEADER_EXPORTER_CHECK_INTERVAL", "none")
+
+	for key, want := range map[string]int{"1000/0": exitOK, "7": exitNoLeader} {
+		t.Setenv("LEADER_EXPORTER_KEY", key)
+		if code, table, problems := command(t, "check"); code != want {
+			t.Errorf("key %s: exit code %d, want %d\n%s%s", key, code, want, table, problems)
+		}
+	}
+
+	t.Setenv("LEADER_EXPORTER_KEY", "1000/0")
+	_, lines := listed(t, exitOK)
+	requireLines(t, lines,
+		"default postgres 1000/0 exclusive other watched=true shop waiters=0",
+		"default postgres 42 exclusive other watched=false shop waiters=0")
+}

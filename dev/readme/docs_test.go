@@ -98,6 +98,23 @@ func TestCommandThatCausesAPageSparesOtherDatabases(t *testing.T) {
 	}
 }
 
+func TestCommandThatCausesAPageSparesExtensions(t *testing.T) {
+	t.Parallel()
+	demo := pgtest.Database(t)
+	extension := demo.Connect(t)
+	demo.ShowAsExtension(t, extension.PgConn().PID())
+	if _, err := extension.Exec(t.Context(), "SELECT pg_advisory_lock(1886156915::int8 << 32 | 1)"); err != nil {
+		t.Fatal(err)
+	}
+
+	command := replace(t, manual.Block(t, "sh", "pg_terminate_backend"), "pg_sleep(60)", "pg_sleep(0)")
+	shellIn(t, root, append(os.Environ(), "DSN="+demo.DSN), command)
+
+	if err := extension.Ping(t.Context()); err != nil {
+		t.Errorf("the extension's session has ended: %v", err)
+	}
+}
+
 // promtool checks the quick start in its own folder.
 func TestScrapeConfigIsThatOfTheQuickStart(t *testing.T) {
 	quickStart, err := os.ReadFile(filepath.Join(root, "deploy", "prometheus", "prometheus.yml"))

@@ -109,7 +109,8 @@ func (s *stack) killCommand() string {
 // gapCommand returns a shell command that takes the lock from the leader, for too short a time to page.
 func (s *stack) gapCommand() string {
 	return fmt.Sprintf(`psql -X '%s' -c "SELECT pg_terminate_backend(pid), pg_advisory_lock(1886156915, 1), pg_sleep(%v)`+
-		` FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE classid = 1886156915 AND datname = 'plexsphere'"`,
+		` FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE classid = 1886156915 AND objsubid = 2`+
+		` AND datname = 'plexsphere'"`,
 		s.DSN, (2*s.cfg.CheckInterval + time.Second).Seconds())
 }
 

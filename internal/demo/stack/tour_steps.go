@@ -66,7 +66,8 @@ func StealLock(ctx context.Context, dsn, name string) (*pgx.Conn, error) {
 	}
 	if _, err := conn.Exec(ctx, `DO $$ BEGIN LOOP
 			PERFORM pg_terminate_backend(pid) FROM pg_locks JOIN pg_database d ON d.oid = database
-				WHERE locktype = 'advisory' AND granted AND classid = 1886156915 AND datname = current_database();
+				WHERE locktype = 'advisory' AND granted AND classid = 1886156915 AND objsubid = 2
+					AND datname = current_database();
 			EXIT WHEN pg_try_advisory_lock(1886156915, 1);
 		END LOOP; END $$`); err != nil {
 		return nil, errors.Join(fmt.Errorf("take the lock: %w", err), conn.Close(ctx))

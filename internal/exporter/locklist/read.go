@@ -23,13 +23,15 @@ const readTimeout = time.Minute
 //
 // The planner expects a few rows in pg_locks, and would join them in nested loops. So no join involves all locks.
 //
+// Extensions such as TimescaleDB and Citus take advisory locks with an objsubid other than 1 and 2. Those have no key.
+//
 // Only prepared transactions have locks without a pid. One of these locks has the transaction's id, which leads to its
 // name.
 const locksSQL = `
 WITH everything AS MATERIALIZED (
 	SELECT database, classid, objid, objsubid, mode = 'ExclusiveLock' AS exclusive, granted, pid, transactionid,
 		coalesce(pid::text, virtualtransaction) AS owner
-	FROM pg_locks WHERE locktype = 'advisory' OR pid IS NULL AND locktype = 'transactionid'
+	FROM pg_locks WHERE locktype = 'advisory' AND objsubid IN (1, 2) OR pid IS NULL AND locktype = 'transactionid'
 ), held AS NOT MATERIALIZED (SELECT * FROM everything WHERE granted AND transactionid IS NULL),
 waiting AS MATERIALIZED (SELECT database, classid, objid, objsubid FROM everything WHERE NOT granted),
 prepared AS MATERIALIZED (
