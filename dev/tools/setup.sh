@@ -7,6 +7,7 @@
 #   cc          a C compiler and the headers of the C library, for the race detector
 #   postgresql  the PostgreSQL server
 #   pgbouncer   PgBouncer
+#   pgpool      Pgpool-II
 #   alertmanager  Alertmanager (prometheus-alertmanager on Debian)
 #   patroni, etcd, haproxy  for a failover cluster
 #   psql, prometheus, promtool, amtool, chromium, curl, git
@@ -56,8 +57,7 @@ has_postgresql() {
 	return 1
 }
 
-# has_server searches the same places as internal/testing/pgbouncer and hacluster: PATH, and Debian's folder, which is
-# only on root's PATH.
+# has_server searches the same places as the tests: PATH, and Debian's folder, which is only on root's PATH.
 has_server() { has "$1" || [ -x "/usr/sbin/$1" ]; }
 
 # has_psql runs the program, because PgBouncer's package brings a wrapper of that name without a client.
@@ -109,6 +109,7 @@ debian_packages() {
 	psql) echo postgresql-client ;;
 	prometheus | promtool) echo prometheus ;;
 	alertmanager | amtool) echo prometheus-alertmanager ;;
+	pgpool) echo pgpool2 ;;
 	etcd) echo etcd-server ;;
 	systemd-nspawn) echo systemd-container ;;
 	mkdocs) echo mkdocs-material ;;
@@ -196,7 +197,7 @@ find_missing() {
 		case $need in
 		go | micromamba) "check_$need" && continue ;;
 		cc | postgresql | psql | alertmanager | mkdocs) "has_$need" && continue ;;
-		pgbouncer | haproxy) has_server "$need" && continue ;;
+		pgbouncer | pgpool | haproxy) has_server "$need" && continue ;;
 		prometheus | promtool | amtool | chromium | curl | git | npm | patroni | etcd) has "$need" && continue ;;
 		prometheus-sql-exporter | prometheus-postgres-exporter | victoria-metrics) has "$need" && continue ;;
 		lintian | rpm | mmdebstrap | systemd-nspawn) has "$need" && continue ;;
