@@ -97,3 +97,14 @@ func TestStoredTimeOfEarlierRulesStandsForTheNewOne(t *testing.T) {
 		}
 	}
 }
+
+// S4: Due times are counted in milliseconds, so a period with a smaller part is refused and not rounded.
+func TestPeriodIsAPositiveNumberOfMilliseconds(t *testing.T) {
+	for period, isValid := range map[string]bool{
+		"1ms": true, "1.5s": true, "1500us": false, "1us": false, "0s": false, "-1s": false,
+	} {
+		if _, err := Parse("@every "+period, time.UTC); (err == nil) != isValid {
+			t.Errorf("%s: %v", period, err)
+		}
+	}
+}
