@@ -120,3 +120,30 @@ func TestFindKeepsSchemasApartAndNamesTheGrant(t *testing.T) {
 		t.Errorf("after the grant: %+v, %v", tables, err)
 	}
 }
+
+// Each question about a term takes a place in the server's lock table, and the tables' owner decides how many terms
+// they name. Jobs of one term need only one question.
+func TestReadAsksAboutAtMostAHundredTerms(t *testing.T) {
+	db := pgtest.Database(t)
+	execute(t, db, bothTables+`
+		INSERT INTO plexsphere_schedule SELECT '1886156915/1', n, '@daily', 'UTC', now() FROM generate_series(1, 300) AS n;
+		INSERT INTO plexsphere_schedule_attempts (election, name, due, began, term)
+		SELECT election, name, next_due, next_due, name::int % 150 * 2 + 1 FROM plexsphere_schedule`)
+	var hold strings.Builder
+	for n := range uint64(150) {
+		fmt.Fprintf(&hold, "SELECT pg_advisory_lock(%s);", lockkey.BackgroundLeader().Term(2*n+1))
+	}
+	if _, err := db.Connect(t).Exec(t.Context(), hold.String()); err != nil {
+		t.Fatal(err)
+	}
+
+	running := 0
+	for _, j := range read(t, db.Connect(t).PgConn(), false) {
+		if j.IsRunning {
+			running++
+		}
+	}
+	if running != 200 {
+		t.Errorf("%d jobs are running, want the 200 of the first 100 terms", running)
+	}
+}
