@@ -12,6 +12,15 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
+// A cron.SpecSchedule stores each field as a set, with one bit for each value.
+const (
+	allMinutes = 1<<60 - 1
+	allHours   = 1<<24 - 1
+	allDays    = 1<<32 - 2 // The days of a month begin with 1.
+	sunday     = 1
+	star       = 1 << 63 // The parser adds this bit to a field that it takes for unrestricted.
+)
+
 var (
 	// extensions matches L, W and # in the day or the weekday.
 	extensions = regexp.MustCompile(`(?i)^\S+ \S+ (\S*[LW]\S* \S+ \S+|\S+ \S+ \S*[L#]\S*)$`)
@@ -26,14 +35,17 @@ func parseCron(spec string) (*cron.SpecSchedule, error) {
 		return nil, errors.New("there is no L, W or #: for the last day of a month, write day 1 and process the month " +
 			"before; otherwise write all days that can match, as FRI for FRI#2, and let the job check the date")
 	}
+
 	parsed, err := cron.ParseStandard(rewrite(spec, field.spellOut))
 	if err != nil {
 		return nil, fmt.Errorf("want minute, hour, day, month and weekday, or a name such as @daily: %w", err)
 	}
+
 	wall, ok := parsed.(*cron.SpecSchedule)
 	if !ok || nextWall(wall, time.Now().UTC()).IsZero() {
 		return nil, errors.New("it is never due, because no date matches it")
 	}
+
 	wall.Location = time.UTC
 	return wall, nil
 }
@@ -48,26 +60,37 @@ func nextWall(wall *cron.SpecSchedule, after time.Time) time.Time {
 
 // Ambiguity says how an earlier release or a crontab reads the spec differently. It is empty if they agree.
 func (c Calendar) Ambiguity(spec string) string {
-	const star, sunday, allDays = 1 << 63, 1, 1<<32 - 2 // in the sets of cron.SpecSchedule
 	fields := strings.Fields(spec)
-	if c.wall == nil || len(fields) != len(cronFields()) {
-		return ""
-	}
-	earlier, err := parseCron(rewrite(spec, func(f field, item string) string {
-		if first, step, hasStep := strings.Cut(item, "/"); hasStep && f.max == lastWeekday && f.value(first) >= 0 {
-			return first + "-7/" + step
-		}
-		return item
-	}))
+
 	switch {
-	case err == nil && earlier.Dow&^c.wall.Dow&sunday != 0 && c.wall.Dom != allDays:
+	case c.isInterval() || len(fields) != len(cronFields()):
+		return ""
+	case c.hasLostSunday(spec):
 		return "a step of weekdays ends on Saturday, as in Kubernetes, but included Sunday in earlier releases: " +
 			"list the weekdays"
-	case (fields[2][0] == '*' || fields[4][0] == '*') && (c.wall.Dom|c.wall.Dow)&star == 0:
+	case c.differsFromCrontab(fields[2], fields[4]):
 		return "either day or weekday suffices, as in Kubernetes, but a crontab requires both if one begins with *: " +
 			"write a range in place of *, or set only one and let the job check the date"
+	default:
+		return ""
 	}
-	return ""
+}
+
+// hasLostSunday reports whether the job was due on Sundays in earlier releases, and no longer is.
+func (c Calendar) hasLostSunday(spec string) bool {
+	before, err := parseCron(rewrite(spec, field.stepToSunday))
+	if err != nil {
+		return false
+	}
+
+	// A job that lists all days of the month is due on Sundays anyway.
+	return before.Dow&sunday != 0 && c.wall.Dow&sunday == 0 && c.wall.Dom != allDays
+}
+
+// differsFromCrontab reports whether the parser takes both fields for restricted, whereas a crontab does not.
+func (c Calendar) differsFromCrontab(day, weekday string) bool {
+	beginsWithStar := day[0] == '*' || weekday[0] == '*'
+	return beginsWithStar && (c.wall.Dom|c.wall.Dow)&star == 0
 }
 
 // field is the range of one of the five fields, and the names of its values from min on.
@@ -76,16 +99,23 @@ type field struct {
 	names    string
 }
 
-const lastWeekday = 7 // a second Sunday
+const (
+	lastWeekday = 7  // Sunday has this second number.
+	noValue     = -1 // No field has this value.
+)
 
 func cronFields() []field {
 	return []field{
-		{0, 59, ""},
-		{0, 23, ""},
-		{1, 31, ""},
-		{1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"},
-		{0, lastWeekday, "sun mon tue wed thu fri sat"},
+		{min: 0, max: 59},
+		{min: 0, max: 23},
+		{min: 1, max: 31},
+		{min: 1, max: 12, names: "jan feb mar apr may jun jul aug sep oct nov dec"},
+		{min: 0, max: lastWeekday, names: "sun mon tue wed thu fri sat"},
 	}
+}
+
+func (f field) isWeekday() bool {
+	return f.max == lastWeekday
 }
 
 // rewrite replaces each item in the lists of a spec that has five fields.
@@ -94,6 +124,7 @@ func rewrite(spec string, replace func(f field, item string) string) string {
 	if len(texts) != len(cronFields()) {
 		return spec
 	}
+
 	for i, f := range cronFields() {
 		items := strings.Split(texts[i], ",")
 		for k, item := range items {
@@ -104,32 +135,78 @@ func rewrite(spec string, replace func(f field, item string) string) string {
 	return strings.Join(texts, " ")
 }
 
+// stepToSunday writes a step of weekdays without an end, such as 1/2, as earlier releases read it.
+func (f field) stepToSunday(item string) string {
+	first, step, hasStep := strings.Cut(item, "/")
+	if hasStep && f.isWeekday() && f.value(first) >= 0 {
+		return first + "-7/" + step
+	}
+	return item
+}
+
 // spellOut returns the list of an item's values if it wraps around or names the weekday 7. It returns any other item as
 // it is, for the parser to read or refuse.
 func (f field) spellOut(item string) string {
+	r, isValid := f.parseRange(item)
+	if isValid && (r.wrapsAround() || r.namesSeven) {
+		return f.list(r)
+	}
+	return item
+}
+
+// valueRange is an item such as 5, 5-2, 5/2 or 5-7/2.
+type valueRange struct {
+	first, last, step int
+	namesSeven        bool // The item itself has the weekday 7, and does not only run up to it with a step.
+}
+
+func (r valueRange) wrapsAround() bool {
+	return r.first > r.last
+}
+
+func (f field) parseRange(item string) (r valueRange, isValid bool) {
 	parts := numbers.FindStringSubmatch(item)
 	if parts == nil {
-		return item
+		return valueRange{}, false
 	}
-	first, last, step := f.value(parts[1]), f.value(parts[1]), 1
-	if parts[3] != "" {
-		last, step = f.max, field{}.value(parts[3])
+	firstText := parts[1]
+	lastText := parts[2]
+	stepText := parts[3]
+
+	r.first = f.value(firstText)
+	switch {
+	case lastText != "":
+		r.last = f.value(lastText)
+	case stepText != "":
+		r.last = f.max
+	default:
+		r.last = r.first
 	}
-	if parts[2] != "" {
-		last = f.value(parts[2])
+
+	r.step = 1
+	if stepText != "" {
+		r.step = number(stepText)
 	}
-	hasSeven := f.max == lastWeekday && (first == lastWeekday || parts[2] != "" && last == lastWeekday)
-	if first < f.min || last < 0 || last > f.max || step < 1 || first <= last && !hasSeven {
-		return item
-	}
+
+	r.namesSeven = f.isWeekday() && (r.first == lastWeekday || lastText != "" && r.last == lastWeekday)
+	return r, r.first >= f.min && r.last >= 0 && r.last <= f.max && r.step >= 1
+}
+
+// list writes each value of the range.
+func (f field) list(r valueRange) string {
 	size := f.max - f.min + 1
-	if first > last {
+	step := min(r.step, 2*size) // A larger step gives the same values, but could overflow.
+
+	last := r.last
+	if r.wrapsAround() {
 		last += size
 	}
-	list := "," // the parser takes that for no value
-	for n := first; n <= last; n += min(step, 2*size) {
+
+	// A range can be empty, and the parser takes a lone comma for no value.
+	list := ","
+	for n := r.first; n <= last; n += step {
 		value := (n-f.min)%size + f.min
-		if f.max == lastWeekday {
+		if f.isWeekday() {
 			value %= lastWeekday
 		}
 		list += strconv.Itoa(value) + ","
@@ -137,13 +214,18 @@ func (f field) spellOut(item string) string {
 	return list
 }
 
-// value returns the value of a number or a name, or a negative one.
+// value returns the value of a number or a name, or noValue.
 func (f field) value(text string) int {
 	if i := slices.Index(strings.Fields(f.names), strings.ToLower(text)); i >= 0 {
 		return f.min + i
 	}
-	if n, err := strconv.Atoi(text); err == nil {
-		return n
+	return number(text)
+}
+
+func number(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return noValue
 	}
-	return -1
+	return n
 }

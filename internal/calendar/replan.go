@@ -64,8 +64,7 @@ func (c Calendar) moveFrom(old Calendar) move {
 }
 
 func (c Calendar) hasOneTimeOfDay() bool {
-	hours, minutes := c.perDay()
-	return hours == 1 && minutes == 1
+	return !c.isInterval() && isSingle(c.wall.Hour&allHours) && isSingle(c.wall.Minute&allMinutes)
 }
 
 func isSingle(set uint64) bool {
