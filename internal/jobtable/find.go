@@ -13,13 +13,13 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
-// The errors of [Find].
+// [Find] returns these errors.
 var (
 	ErrNoTable        = errors.New("there is no table " + DueTimes)
 	ErrSeveralSchemas = errors.New("several schemas have a table " + DueTimes)
 )
 
-// The errors of an operation in package schedule to which the command line adds its own repair.
+// An operation of package schedule returns these errors. The command line adds its own repair to them.
 var (
 	ErrNoAttempts       = errors.New("there is no table " + Attempts)
 	ErrSeveralElections = errors.New("several elections have a job of that name")
@@ -30,9 +30,9 @@ var (
 type Tables struct {
 	Schema   string
 	DueTimes string
-	Attempts string // empty if there is none
+	Attempts string // It is empty if that table is missing.
 	Role     string
-	Grant    string // the statements that let the role read both; empty if it may
+	Grant    string // These statements let the role read both tables. It is empty if the role already may.
 }
 
 const findSQL = `SELECT nspname, quote_ident(nspname), quote_ident(current_user), relname,
@@ -42,70 +42,154 @@ const findSQL = `SELECT nspname, quote_ident(nspname), quote_ident(current_user)
 	ORDER BY nspname, relname LIMIT 10000`
 
 // FindAll looks for the tables in the catalog of the connection's database. It returns those of each schema, sorted.
-func FindAll(ctx context.Context, conn *pgconn.PgConn) (all []Tables, _ error) {
+func FindAll(ctx context.Context, conn *pgconn.PgConn) ([]Tables, error) {
+	found, err := readCatalog(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []Tables
+	for i, table := range found {
+		if table.name != DueTimes {
+			continue
+		}
+
+		// The list is sorted, so a table of attempts follows the due times of its schema.
+		inSchema := []catalogEntry{table}
+		if i+1 < len(found) && found[i+1].schema == table.schema {
+			inSchema = append(inSchema, found[i+1])
+		}
+		all = append(all, newTables(inSchema))
+	}
+	return all, nil
+}
+
+// catalogEntry is a row of findSQL.
+type catalogEntry struct {
+	schema       string
+	quotedSchema string
+	role         string
+	name         string
+	mayUseSchema bool
+	mayRead      bool
+}
+
+func readCatalog(ctx context.Context, conn *pgconn.PgConn) ([]catalogEntry, error) {
+	// A transaction that is already open may go on to change a job, so it must not become read-only.
+	const idle = 'I'
 	sql := findSQL
-	if conn.TxStatus() == 'I' { // a transaction that is open may go on to change a job
+	if conn.TxStatus() == idle {
 		sql = safesql.ReadOnly + sql
 	}
+
 	result, err := safesql.Query(ctx, conn, sql)
 	if err != nil {
 		return nil, err
 	}
-	rows := slices.DeleteFunc(result.Rows, func(row [][]byte) bool { return len(row) != 6 })
-	for i, row := range rows {
-		if string(row[3]) != DueTimes {
+
+	var entries []catalogEntry
+	for _, row := range result.Rows {
+		if len(row) != 6 {
 			continue
 		}
-		quoted := string(row[1])
-		t := Tables{Schema: string(row[0]), DueTimes: quoted + "." + DueTimes, Role: string(row[2])}
-		var grants, unreadable []string
-		if string(row[4]) != "t" {
-			grants = append(grants, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", quoted, t.Role))
-		}
-		if string(row[5]) != "t" {
-			unreadable = append(unreadable, t.DueTimes)
-		}
-		if i+1 < len(rows) && string(rows[i+1][0]) == t.Schema {
-			if t.Attempts = quoted + "." + Attempts; string(rows[i+1][5]) != "t" {
-				unreadable = append(unreadable, t.Attempts)
-			}
-		}
-		if len(unreadable) > 0 {
-			grants = append(grants, fmt.Sprintf("GRANT SELECT ON %s TO %s", strings.Join(unreadable, ", "), t.Role))
-		}
-		t.Grant = strings.Join(grants, "; ")
-		all = append(all, t)
+		entries = append(entries, catalogEntry{
+			schema:       string(row[0]),
+			quotedSchema: string(row[1]),
+			role:         string(row[2]),
+			name:         string(row[3]),
+			mayUseSchema: isTrue(row[4]),
+			mayRead:      isTrue(row[5]),
+		})
 	}
-	return all, nil
+	return entries, nil
+}
+
+func isTrue(value []byte) bool {
+	return string(value) == "t"
+}
+
+// newTables takes the table of due times, and then the table of attempts if the schema has one.
+func newTables(inSchema []catalogEntry) Tables {
+	first := inSchema[0]
+	t := Tables{
+		Schema:   first.schema,
+		DueTimes: first.quotedSchema + "." + DueTimes,
+		Role:     first.role,
+		Grant:    grantsToRead(inSchema),
+	}
+
+	if len(inSchema) > 1 {
+		t.Attempts = first.quotedSchema + "." + Attempts
+	}
+	return t
+}
+
+func grantsToRead(inSchema []catalogEntry) string {
+	first := inSchema[0]
+
+	var grants []string
+	if !first.mayUseSchema {
+		grants = append(grants, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", first.quotedSchema, first.role))
+	}
+
+	var unreadable []string
+	for _, table := range inSchema {
+		if !table.mayRead {
+			unreadable = append(unreadable, table.quotedSchema+"."+table.name)
+		}
+	}
+	if len(unreadable) > 0 {
+		grants = append(grants, fmt.Sprintf("GRANT SELECT ON %s TO %s", strings.Join(unreadable, ", "), first.role))
+	}
+	return strings.Join(grants, "; ")
 }
 
 // Find returns the tables of one schema. An empty schema means the only one that has them. If several have, the error
 // names them.
 func Find(ctx context.Context, conn *pgconn.PgConn, schema string) (Tables, error) {
 	all, err := FindAll(ctx, conn)
-	all = slices.DeleteFunc(all, func(t Tables) bool { return schema != "" && t.Schema != schema })
-	switch {
-	case err != nil:
+	if err != nil {
 		return Tables{}, err
-	case len(all) == 0:
-		return Tables{}, ErrNoTable
-	case len(all) == 1:
-		return all[0], nil
 	}
+	if schema != "" {
+		all = slices.DeleteFunc(all, func(t Tables) bool { return t.Schema != schema })
+	}
+
+	switch len(all) {
+	case 0:
+		return Tables{}, ErrNoTable
+	case 1:
+		return all[0], nil
+	default:
+		return Tables{}, fmt.Errorf("%w: %s", ErrSeveralSchemas, quotedSchemas(all))
+	}
+}
+
+func quotedSchemas(all []Tables) string {
 	var quoted []string
 	for _, t := range all {
 		quoted = append(quoted, strings.TrimSuffix(t.DueTimes, "."+DueTimes))
 	}
-	return Tables{}, fmt.Errorf("%w: %s", ErrSeveralSchemas, strings.Join(quoted, ", "))
+	return strings.Join(quoted, ", ")
 }
 
 // IsElection reports whether stored is the key of the election that a user has given by its name or key. An empty
 // wanted matches all.
 func IsElection(stored, wanted string) bool {
-	if wanted == "background-leader" && stored == lockkey.BackgroundLeader().String() { // as the status page calls it
+	if wanted == "" {
 		return true
 	}
-	named, errName := lockkey.Named(strings.TrimPrefix(wanted, "background-leader/"))
-	key, errKey := lockkey.Parse(wanted)
-	return wanted == "" || errName == nil && stored == named.String() || errKey == nil && stored == key.String()
+
+	// The status page gives the default election this name.
+	if wanted == "background-leader" && stored == lockkey.BackgroundLeader().String() {
+		return true
+	}
+
+	named, err := lockkey.Named(strings.TrimPrefix(wanted, "background-leader/"))
+	if err == nil && stored == named.String() {
+		return true
+	}
+
+	key, err := lockkey.Parse(wanted)
+	return err == nil && stored == key.String()
 }

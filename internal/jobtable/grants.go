@@ -3,6 +3,7 @@ package jobtable
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -26,6 +27,7 @@ func (t Tables) GrantsForAttempts(ctx context.Context, conn *pgconn.PgConn) (tab
 	if err != nil {
 		return "", nil, err
 	}
+
 	table = strings.TrimSuffix(t.DueTimes, DueTimes) + Attempts
 	for _, row := range result.Rows {
 		if len(row) == 2 {
@@ -46,36 +48,93 @@ const rightsSQL = `SELECT nspname, quote_ident(nspname), relname, quote_ident(cu
 // RepairForJobs says all that the connection's role lacks to run jobs, or returns nothing. It is about the tables in
 // the schema of that name, or in the schema of the quoted table of due times.
 func RepairForJobs(ctx context.Context, conn *pgconn.PgConn, schema, dueTimes string) (string, error) {
-	result, err := safesql.Query(ctx, conn, rightsSQL)
+	all, err := readRights(ctx, conn)
 	if err != nil {
 		return "", err
 	}
+	tables := slices.DeleteFunc(all, func(r rights) bool {
+		return r.schema != schema && r.quotedSchema+"."+DueTimes != dueTimes
+	})
+
 	var steps, grants []string
-	var lacksAttempts string
-	for _, row := range result.Rows {
-		if len(row) != 8 || string(row[0]) != schema && string(row[1])+"."+DueTimes != dueTimes {
-			continue
-		}
-		table, role := string(row[1])+"."+string(row[2]), string(row[3])
-		hasUsage, mayCreate, hidesRows, mayWrite := row[4][0] == 't', row[5][0] == 't', row[6][0] == 't', row[7][0] == 't'
-		if lacksAttempts = ""; string(row[2]) == DueTimes && !mayCreate { // unless the row of the second table follows
-			lacksAttempts = "run schedule.AttemptsSQL, and grant " + role + " SELECT, INSERT and UPDATE on that table"
-		}
-		if string(row[2]) == DueTimes && !hasUsage {
-			grants = append(grants, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", row[1], role))
-		}
-		if !mayWrite {
-			grants = append(grants, fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON %s TO %s", table, role))
-		}
-		if hidesRows {
-			steps = append(steps, fmt.Sprintf("%s has row security, so %s needs a policy for all its rows", table, role))
+	for _, r := range tables {
+		grants = append(grants, r.missingGrants()...)
+		if r.hidesRows {
+			steps = append(steps, fmt.Sprintf("%s has row security, so %s needs a policy for all its rows", r.table(), r.role))
 		}
 	}
-	if lacksAttempts != "" {
-		steps = append(steps, lacksAttempts)
+
+	if lacksAttempts(tables) {
+		steps = append(steps,
+			"run schedule.AttemptsSQL, and grant "+tables[0].role+" SELECT, INSERT and UPDATE on that table")
 	}
 	if len(grants) > 0 {
 		steps = append(steps, "the role needs "+strings.Join(grants, "; "))
 	}
 	return strings.Join(steps, "; "), nil
+}
+
+// rights is a row of rightsSQL.
+type rights struct {
+	schema       string
+	quotedSchema string
+	name         string
+	role         string
+	mayUseSchema bool
+	mayCreate    bool
+	hidesRows    bool
+	mayWrite     bool
+}
+
+func readRights(ctx context.Context, conn *pgconn.PgConn) ([]rights, error) {
+	result, err := safesql.Query(ctx, conn, rightsSQL)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []rights
+	for _, row := range result.Rows {
+		if len(row) != 8 {
+			continue
+		}
+		all = append(all, rights{
+			schema:       string(row[0]),
+			quotedSchema: string(row[1]),
+			name:         string(row[2]),
+			role:         string(row[3]),
+			mayUseSchema: isTrue(row[4]),
+			mayCreate:    isTrue(row[5]),
+			hidesRows:    isTrue(row[6]),
+			mayWrite:     isTrue(row[7]),
+		})
+	}
+	return all, nil
+}
+
+func (r rights) table() string {
+	return r.quotedSchema + "." + r.name
+}
+
+func (r rights) missingGrants() []string {
+	var grants []string
+
+	// Both tables are in one schema, which needs its grant only once.
+	if r.name == DueTimes && !r.mayUseSchema {
+		grants = append(grants, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", r.quotedSchema, r.role))
+	}
+	if !r.mayWrite {
+		grants = append(grants, fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON %s TO %s", r.table(), r.role))
+	}
+	return grants
+}
+
+// lacksAttempts reports whether the second table is missing, and the role may not create it.
+func lacksAttempts(tables []rights) bool {
+	if len(tables) == 0 {
+		return false
+	}
+
+	// The tables are sorted by name, so the second one would come last.
+	last := tables[len(tables)-1]
+	return last.name == DueTimes && !last.mayCreate
 }

@@ -3,7 +3,8 @@ package jobtable
 import (
 	"context"
 	"errors"
-	"strconv"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,88 +19,144 @@ import (
 // closed. Set MaxProtocolMessageBodyLen of conn, because pgx receives a whole row before Read can refuse it.
 func (t Tables) Read(ctx context.Context, conn *pgconn.PgConn, withErrors bool) ([]Job, time.Time, error) {
 	// The attempts come first. An attempt that ends between the two readings then no longer counts.
-	columns, attempts := "election, name, due, began, ended, replica, term, failures, error_at, paused_until", [][]string{}
-	if withErrors {
-		columns += ", error"
-	}
-	var err error
-	if t.Attempts != "" {
-		if attempts, err = copyOut(ctx, conn, t.Attempts, columns); err != nil {
-			return nil, time.Time{}, err
-		}
-	}
-	rows, err := copyOut(ctx, conn, t.DueTimes, "election, name, spec, zone, next_due, last_due, last_success, missed")
+	attempts, err := t.readAttempts(ctx, conn, withErrors)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	attemptOf := map[[2]string][]string{}
-	for _, row := range attempts {
-		attemptOf[[2]string(row)] = append(row, "")
-	}
-	jobs, details, terms := make([]Job, len(rows)), make([]attempt, len(rows)), make([]lockkey.Key, len(rows))
-	for i, row := range rows {
-		j := &jobs[i]
-		*j = Job{
-			Election: row[0], Name: row[1], Spec: row[2], Zone: row[3], NextDue: parseTime(row[4]),
-			LastDue: parseTime(row[5]), LastSuccess: parseTime(row[6]), Missed: parseInt(row[7]),
-		}
-		a := attemptOf[[2]string(row)]
-		if a == nil {
-			continue
-		}
-		j.Began, j.Replica = parseTime(a[3]), a[5]
-		j.Failures, j.ErrorAt, j.Error = int(parseInt(a[7])), parseTime(a[8]), a[10]
-		details[i] = attempt{parseTime(a[2]), parseTime(a[4]), parseTime(a[9]), uint64(parseInt(a[6]))}
-		if key, err := lockkey.Parse(j.Election); err == nil && !j.Began.IsZero() && details[i].ended.IsZero() {
-			terms[i] = key.Term(details[i].term)
-		}
-	}
-	goesOn, now, err := liveTerms(ctx, conn, terms)
+
+	jobs, err := t.readDueTimes(ctx, conn)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
+
+	live, now, err := liveTerms(ctx, conn, termsToAskAbout(jobs, attempts))
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+
 	for i := range jobs {
-		jobs[i].judge(details[i], goesOn[terms[i].String()], now)
+		a := attempts[jobs[i].id()]
+		a.termGoesOn = live[a.termKey]
+		jobs[i].complete(a, now)
 	}
+
 	sortJobs(jobs)
 	return jobs, now, nil
 }
 
-// liveTerms returns which of the terms still have their lock, and the database's time. It skips zero keys.
-func liveTerms(ctx context.Context, conn *pgconn.PgConn, terms []lockkey.Key) (map[string]bool, time.Time, error) {
-	const most = 100 // each question takes a place in the server's lock table
-	goesOn, list := map[string]bool{}, []string{}
-	for _, term := range terms {
-		if _, isListed := goesOn[term.String()]; !isListed && !term.IsZero() && len(list) < most {
-			goesOn[term.String()], list = false, append(list, term.String())
+// jobID is the primary key of both tables.
+type jobID struct {
+	election, name string
+}
+
+func (j *Job) id() jobID {
+	return jobID{election: j.Election, name: j.Name}
+}
+
+// readAttempts returns no attempts if their table is missing.
+func (t Tables) readAttempts(ctx context.Context, conn *pgconn.PgConn, withErrors bool) (map[jobID]attempt, error) {
+	attempts := map[jobID]attempt{}
+	if t.Attempts == "" {
+		return attempts, nil
+	}
+
+	columns := []string{
+		"election", "name", "due", "began", "ended", "replica", "term", "failures", "error_at", "paused_until",
+	}
+	if withErrors {
+		columns = append(columns, "error")
+	}
+	records, err := copyOut(ctx, conn, t.Attempts, columns)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range records {
+		attempts[jobID{election: r.text("election"), name: r.text("name")}] = parseAttempt(r)
+	}
+	return attempts, nil
+}
+
+func parseAttempt(r record) attempt {
+	a := attempt{
+		due:         r.time("due"),
+		began:       r.time("began"),
+		ended:       r.time("ended"),
+		replica:     r.text("replica"),
+		failures:    int(r.number("failures")),
+		errorAt:     r.time("error_at"),
+		errorText:   r.text("error"),
+		pausedUntil: r.time("paused_until"),
+	}
+
+	election, err := lockkey.Parse(r.text("election"))
+	if err == nil && a.isOpen() {
+		a.termKey = election.Term(uint64(r.number("term"))).String()
+	}
+	return a
+}
+
+// readDueTimes returns the jobs with what the first table says about them.
+func (t Tables) readDueTimes(ctx context.Context, conn *pgconn.PgConn) ([]Job, error) {
+	columns := []string{"election", "name", "spec", "zone", "next_due", "last_due", "last_success", "missed"}
+	records, err := copyOut(ctx, conn, t.DueTimes, columns)
+	if err != nil {
+		return nil, err
+	}
+
+	jobs := make([]Job, len(records))
+	for i, r := range records {
+		jobs[i] = Job{
+			Election:    r.text("election"),
+			Name:        r.text("name"),
+			Spec:        r.text("spec"),
+			Zone:        r.text("zone"),
+			NextDue:     r.time("next_due"),
+			LastDue:     r.time("last_due"),
+			LastSuccess: r.time("last_success"),
+			Missed:      r.number("missed"),
 		}
 	}
-	result, err := safesql.Query(ctx, conn, safesql.ReadOnly+`SELECT
+	return jobs, nil
+}
+
+// termsToAskAbout returns the keys of the terms in which an open attempt began, each only once.
+func termsToAskAbout(jobs []Job, attempts map[jobID]attempt) []string {
+	// Each question takes a place in the server's lock table.
+	const most = 100
+
+	var keys []string
+	for i := range jobs {
+		key := attempts[jobs[i].id()].termKey
+		if key != "" && len(keys) < most && !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// liveTermsSQL returns the time in microseconds, and those of the terms whose lock a leader still holds.
+const liveTermsSQL = safesql.ReadOnly + `SELECT
 		(extract(epoch FROM clock_timestamp()) * 1000000)::int8,
-		(SELECT string_agg(term::text, ' ') FROM unnest('{`+strings.Join(list, ",")+`}'::int8[]) AS term
-		WHERE NOT pg_try_advisory_xact_lock_shared(term))`)
+		(SELECT string_agg(term::text, ' ') FROM unnest('{%s}'::int8[]) AS term
+		WHERE NOT pg_try_advisory_xact_lock_shared(term))`
+
+// liveTerms returns which of the terms still have their lock, and the database's time.
+func liveTerms(ctx context.Context, conn *pgconn.PgConn, keys []string) (map[string]bool, time.Time, error) {
+	result, err := safesql.Query(ctx, conn, fmt.Sprintf(liveTermsSQL, strings.Join(keys, ",")))
 	if err != nil {
 		return nil, time.Time{}, err
 	}
 	if len(result.Rows) != 1 || len(result.Rows[0]) != 2 {
 		return nil, time.Time{}, errors.New("the server did not answer with its time")
 	}
-	for term := range strings.FieldsSeq(string(result.Rows[0][1])) {
-		goesOn[term] = true
-	}
-	return goesOn, time.UnixMicro(parseInt(string(result.Rows[0][0]))).UTC(), nil
-}
 
-func parseInt(text string) int64 {
-	n, _ := strconv.ParseInt(text, 10, 64)
-	return n
-}
+	answer := result.Rows[0]
+	now := time.UnixMicro(parseInt(string(answer[0]))).UTC()
 
-// parseTime returns zero for NULL. A time that Go cannot write, such as infinity, becomes the end of the year 9999.
-func parseTime(text string) time.Time {
-	at, err := time.Parse("2006-01-02 15:04:05.999999+00", text)
-	if err != nil && text != "" && text[0] != '-' && !strings.HasSuffix(text, "BC") {
-		return time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC)
+	live := map[string]bool{}
+	for key := range strings.FieldsSeq(string(answer[1])) {
+		live[key] = true
 	}
-	return at
+	return live, now, nil
 }

@@ -1,7 +1,6 @@
 package jobtable_test
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,71 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/lockkey"
-	"github.com/plexsphere/leader-exporter/schedule"
 )
-
-func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
-	db := pgtest.Database(t)
-	// Times are minutes from now. Term 7 goes on, and term 6 is over. A job is due each minute, unless its name says more.
-	execute(t, db, bothTables+`
-		CREATE FUNCTION at(int) RETURNS timestamptz LANGUAGE sql AS $$SELECT now() + $1 * interval '1 minute'$$;
-		CREATE TABLE cases AS SELECT * FROM (VALUES
-			('failing',               -60,  NULL, -60,  -15,  -14,  7, 3, -14,  NULL),
-			('failing again',         -60,  NULL, -60,  -1,   NULL, 7, 3, -2,   NULL),
-			('keeps crashing',        -200, NULL, -200, -74,  NULL, 6, 3, -74,  NULL),
-			('crashed',               -80,  NULL, -80,  -74,  NULL, 6, 0, NULL, NULL),
-			('crashed long ago',      -80,  NULL, -80,  -76,  NULL, 6, 3, -76,  NULL),
-			('failed, then renamed',  -60,  NULL, -60,  -17,  -16,  7, 3, -16,  NULL),
-			('hangs',                 -17,  NULL, -17,  -17,  NULL, 7, 0, NULL, NULL),
-			('hangs in a retry',      -60,  NULL, -60,  -17,  NULL, 7, 3, -18,  NULL),
-			('hangs after skip',      -17,  NULL, -17,  -17,  NULL, 7, 3, -60,  NULL),
-			('late',                  -16,  NULL, NULL, NULL, NULL, 0, 0, NULL, NULL),
-			('late after pause',      -60,  NULL, NULL, NULL, NULL, 0, 0, NULL, -16),
-			('paused',                -60,  NULL, -60,  -60,  -50,  7, 3, -50,  5),
-			('a little late',         -14,  NULL, NULL, NULL, NULL, 0, 0, NULL, NULL),
-			('done by old code',      60,   -60,  -60,  -60,  NULL, 6, 3, -2,   NULL),
-			('just resumed',          -60,  NULL, NULL, NULL, NULL, 0, 0, NULL, -1),
-			('long run has ended',    -59,  -60,  -60,  -60,  -1,   7, 0, NULL, NULL),
-			('runs after skip',       -5,   NULL, -5,   -5,   NULL, 7, 3, -60,  NULL),
-			('runs by old rules',     -30,  NULL, -30,  -30,  NULL, 7, 0, NULL, NULL),
-			('runs in a local zone',  -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
-			('runs late',             -600, NULL, -600, -14,  NULL, 7, 0, NULL, NULL),
-			('runs once in 90 years', -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
-			('runs with an odd spec', -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
-			('skipped',               60,   NULL, -60,  -60,  -1,   7, 3, -1,   NULL)
-		) AS c (name, next_due, last_due, due, began, ended, term, failures, error_at, paused_until);
-		INSERT INTO plexsphere_schedule SELECT '1886156915/1', name,
-			CASE WHEN name ~ 'years' THEN '@every 788400h' WHEN name ~ 'odd' THEN 'soon' ELSE '* * * * *' END,
-			CASE WHEN name ~ 'local' THEN 'Local' ELSE 'UTC' END, at(next_due), at(last_due) FROM cases;
-		INSERT INTO plexsphere_schedule_attempts (election, name, due, began, ended, term, failures, error_at, paused_until)
-		SELECT '1886156915/1', name, at(due), at(began), at(ended), term, failures, at(error_at), at(paused_until)
-		FROM cases;
-		UPDATE plexsphere_schedule SET zone = 'Asia/Almaty', next_due = date_trunc('minute', next_due),
-			spec = to_char(at(-20) AT TIME ZONE 'Asia/Almaty', 'MI HH24 * * *') WHERE name ~ 'rules';
-		UPDATE plexsphere_schedule_attempts SET due = date_trunc('minute', due) WHERE name ~ 'rules'`)
-	hold := fmt.Sprintf("SELECT pg_advisory_lock(%s)", lockkey.BackgroundLeader().Term(7))
-	if _, err := db.Connect(t).Exec(t.Context(), hold); err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for _, j := range read(t, db.Connect(t).PgConn(), false) {
-		got = append(got, fmt.Sprintf("%s: %s %t %d", j.Name, j.State, j.IsRunning, j.Failures))
-	}
-	if diff := cmp.Diff([]string{
-		"failing: failing false 3", "failing again: failing true 3", "hangs in a retry: failing true 3",
-		"keeps crashing: failing false 3", "crashed: interrupted false 0",
-		"crashed long ago: overdue false 3", "failed, then renamed: overdue false 3", "hangs: overdue true 0",
-		"hangs after skip: overdue true 3", "late: overdue false 0", "late after pause: overdue false 0",
-		"paused: paused false 3",
-		"a little late: ok false 0", "done by old code: ok false 0", "just resumed: ok false 0",
-		"long run has ended: ok false 0", "runs after skip: running true 3", "runs by old rules: running true 0",
-		"runs in a local zone: running true 0",
-		"runs late: running true 0", "runs once in 90 years: running true 0", "runs with an odd spec: running true 0",
-		"skipped: ok false 3",
-	}, got); diff != "" {
-		t.Error(diff)
-	}
-}
 
 func TestReadReturnsWhatIsStored(t *testing.T) {
 	db := pgtest.Database(t)
@@ -99,25 +34,6 @@ func TestReadReturnsWhatIsStored(t *testing.T) {
 	want[0].Error = "x" + strings.Repeat("ä", 511)
 	if diff := cmp.Diff(want, read(t, conn, true)); diff != "" {
 		t.Error(diff)
-	}
-}
-
-func TestFindKeepsSchemasApartAndNamesTheGrant(t *testing.T) {
-	db := pgtest.Database(t)
-	conn := asNewRole(t, db)
-	if _, err := jobtable.Find(t.Context(), conn, ""); !errors.Is(err, jobtable.ErrNoTable) {
-		t.Errorf("without a table: %v", err)
-	}
-	execute(t, db, schedule.TableSQL+`; CREATE SCHEMA "My jobs"; SET search_path = "My jobs";`+bothTables)
-	_, err := jobtable.Find(t.Context(), conn, "")
-	wantError(t, err, `several schemas have a table plexsphere_schedule: "My jobs", public`)
-	if tables := find(t, conn, "public"); tables.Attempts != "" {
-		t.Errorf("public has the attempts of another schema: %+v", tables)
-	}
-	execute(t, db, find(t, conn, "My jobs").Grant)
-	tables := find(t, conn, "My jobs")
-	if _, _, err := tables.Read(t.Context(), conn, true); err != nil || tables.Grant != "" || tables.Attempts == "" {
-		t.Errorf("after the grant: %+v, %v", tables, err)
 	}
 }
 

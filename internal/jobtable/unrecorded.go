@@ -22,14 +22,15 @@ func (t Tables) WhyNoAttempts(jobs []Job) error {
 // isUnrecorded reports whether a job has succeeded after the last recorded attempt of any. The leader then cannot write
 // the second table, or is of an earlier release.
 func isUnrecorded(jobs []Job) bool {
-	var lastDue, began time.Time
+	var lastDue, lastAttempt time.Time
 	for _, j := range jobs {
 		if j.LastDue.After(lastDue) {
 			lastDue = j.LastDue
 		}
-		if j.Began.After(began) {
-			began = j.Began
+		if j.Began.After(lastAttempt) {
+			lastAttempt = j.Began
 		}
 	}
-	return lastDue.After(began)
+
+	return lastDue.After(lastAttempt)
 }

@@ -1,0 +1,96 @@
+package jobtable
+
+import (
+	"slices"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/calendar"
+)
+
+// OverdueAfter is how late a job may be.
+const OverdueAfter = 15 * time.Minute
+
+// longestCrashWait is how long the leader may hold back a job whose attempt has no end.
+const longestCrashWait = time.Hour
+
+// State is the most important thing to know of a job.
+type State string
+
+// The states that are problems come first.
+const (
+	Failing     State = "failing"     // Its due time has failed. A retry may be running, for however long.
+	Interrupted State = "interrupted" // Its last attempt has no end, and nobody has tried again yet.
+	Overdue     State = "overdue"     // Nobody tries it, or its run has lasted far beyond the following due time.
+	Paused      State = "paused"
+	Running     State = "running"
+	OK          State = "ok"
+)
+
+// IsProblem reports whether the work stands still although nobody has paused it.
+func (s State) IsProblem() bool { return s == Failing || s == Interrupted || s == Overdue }
+
+// Urgency is higher for the states that a list shows first. It is 0 for a healthy job.
+func (s State) Urgency() int {
+	return 1 + slices.Index([]State{Paused, Overdue, Interrupted, Failing}, s)
+}
+
+// judge returns the state of a job whose other fields are complete. The first case that applies wins.
+func (j *Job) judge(a attempt, now time.Time) State {
+	switch {
+	case a.pausedUntil.After(now):
+		return Paused
+	case !j.IsRunning && j.waitsTooLong(a, now):
+		return Overdue
+	case HasFailed(j.NextDue, a.due, j.ErrorAt, j.Failures):
+		return Failing
+	case j.MayHang:
+		return Overdue
+	case j.IsRunning:
+		return Running
+	case j.isUnfinished(a):
+		return Interrupted
+	default:
+		return OK
+	}
+}
+
+// waitsTooLong reports whether a leader that has the job would have begun an attempt by now.
+func (j *Job) waitsTooLong(a attempt, now time.Time) bool {
+	freeSince := a.ended
+	if j.isUnfinished(a) {
+		freeSince = a.began.Add(longestCrashWait)
+	}
+
+	waited := min(now.Sub(j.NextDue), now.Sub(a.pausedUntil), now.Sub(freeSince))
+	return waited > OverdueAfter
+}
+
+// HasFailed reports whether a job has failed for the time at which it is next due. The other arguments come from its
+// last attempt. After a skip, the failures stay in the table, but belong to an earlier due time.
+func HasFailed(nextDue, attemptDue, errorAt time.Time, failures int) bool {
+	return nextDue.Equal(attemptDue) && failures > 0 && !errorAt.Before(attemptDue)
+}
+
+// isUnfinished reports whether the attempt is open, and is for the time at which the job is next due.
+func (j *Job) isUnfinished(a attempt) bool {
+	return a.isOpen() && j.NextDue.Equal(a.due)
+}
+
+// runsTooLong reports whether the first due time after the start of the run is overdue. It is false if the stored spec
+// or zone cannot be computed here.
+func (j *Job) runsTooLong(now time.Time) bool {
+	// Most runs are short, and this spares them the parsing.
+	if now.Sub(j.Began) <= OverdueAfter {
+		return false
+	}
+
+	c, err := calendar.Stored(j.Spec, j.Zone)
+	if err != nil {
+		return false
+	}
+
+	// A run that began early, by former rules of its zone, also covers the due time for which it stands.
+	afterStart := c.Next(j.Began)
+	afterCovered := c.Next(c.Meant(j.NextDue))
+	return min(now.Sub(afterStart), now.Sub(afterCovered)) > OverdueAfter
+}
