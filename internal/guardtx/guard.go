@@ -24,72 +24,114 @@ var (
 
 var errOtherServer = errors.New("it is on another server than the leader's lock")
 
-// driver is a transaction of pgx or of database/sql. Tests with a fake elector may have none.
+// Guard is leader.Guard.
+func Guard(ctx context.Context, tx pgx.Tx) error {
+	rollback := func(ctx context.Context) error { return tx.Rollback(ctx) } // tx.Rollback would panic if tx is nil.
+	_, err := check(ctx, termGuard, onPgx(tx, rollback))
+	return err
+}
+
+// GuardSQL is leader.GuardSQL.
+func GuardSQL(ctx context.Context, tx *sql.Tx) error {
+	_, err := check(ctx, termGuard, onSQL(tx))
+	return err
+}
+
+// driver is a transaction of pgx or of database/sql.
 type driver struct {
-	exists   bool
+	exists   bool // Tests with a fake elector may have no transaction.
 	query    func(ctx context.Context, statement string) pgx.Row
 	rollback func(ctx context.Context) error
 }
 
 // onPgx does not use Exec: without arguments it never prepares a statement, and parsing takes longer than running it.
 func onPgx(tx pgx.Tx, rollback func(context.Context) error) driver {
-	return driver{tx != nil, func(ctx context.Context, s string) pgx.Row { return tx.QueryRow(ctx, s) }, rollback}
+	return driver{
+		exists:   tx != nil,
+		query:    func(ctx context.Context, statement string) pgx.Row { return tx.QueryRow(ctx, statement) },
+		rollback: rollback,
+	}
 }
 
-// Guard is leader.Guard.
-func Guard(ctx context.Context, tx pgx.Tx) error {
-	_, err := check(ctx, "", onPgx(tx, func(ctx context.Context) error { return tx.Rollback(ctx) }))
-	return err
+func onSQL(tx *sql.Tx) driver {
+	return driver{
+		exists:   tx != nil,
+		query:    func(ctx context.Context, statement string) pgx.Row { return tx.QueryRowContext(ctx, statement) },
+		rollback: func(context.Context) error { return tx.Rollback() },
+	}
 }
 
-// GuardSQL is leader.GuardSQL.
-func GuardSQL(ctx context.Context, tx *sql.Tx) error {
-	_, err := check(ctx, "", driver{
-		tx != nil,
-		func(ctx context.Context, s string) pgx.Row { return tx.QueryRowContext(ctx, s) },
-		func(context.Context) error { return tx.Rollback() },
-	})
-	return err
-}
+// termGuard stands for the guard of whichever term the context belongs to.
+const termGuard = ""
 
-// check runs the statement, or else the term's guard, and returns its answer. After an error, tx cannot commit.
+// check runs one of the term's statements, and returns its answer. After an error, tx cannot commit.
 func check(ctx context.Context, statement string, tx driver) (string, error) {
-	var answer sql.NullString
-	t := termctx.From(ctx)
-	err := context.Cause(ctx)
-	if t != nil && t.Guard != "" && err == nil {
-		err = tx.query(ctx, cmp.Or(statement, t.Guard)).Scan(&answer)
-		if err == nil {
-			t.Passed.Store(true)
-		}
+	term := termctx.From(ctx)
+	if term == nil {
+		tx.preventCommit(ctx)
+		return "", termctx.ErrNoTerm
 	}
 
-	reason := reportRefusal(t, err)
-	switch {
-	case t == nil:
-		err = termctx.ErrNoTerm
-	case err == nil, reason != nil:
-		return answer.String, reason
-	case IsServerError(err):
+	answer, err := ask(ctx, term, statement, tx)
+	if err == nil {
+		return answer, nil
+	}
+
+	// After an error of the server, the transaction has already failed there.
+	if refusal := reportRefusal(term, err); refusal != nil {
+		return "", refusal
+	}
+	if IsServerError(err) {
 		return "", fmt.Errorf("leader: guard transaction: %w", err)
-	default:
-		err = fmt.Errorf("leader: guard transaction: %w", cmp.Or(context.Cause(ctx), err))
 	}
 
-	// The server knows of no error, so a caller that ignores ours could commit.
+	cause := cmp.Or(context.Cause(ctx), err)
+	tx.preventCommit(ctx)
+	return "", fmt.Errorf("leader: guard transaction: %w", cause)
+}
+
+// ask sends the statement, unless ctx has ended. A fake elector has no statements, so only its context decides.
+func ask(ctx context.Context, term *termctx.Term, statement string, tx driver) (string, error) {
+	if err := context.Cause(ctx); err != nil {
+		return "", err
+	}
+	if term.Guard == "" {
+		return "", nil
+	}
+	if statement == termGuard {
+		statement = term.Guard
+	}
+
+	var answer sql.NullString
+	if err := tx.query(ctx, statement).Scan(&answer); err != nil {
+		return "", err
+	}
+
+	term.Passed.Store(true)
+	return answer.String, nil
+}
+
+// preventCommit makes the server fail the transaction, or else rolls it back. The server knows of no error so far, so a
+// caller that ignores ours could commit.
+func (tx driver) preventCommit(ctx context.Context) {
+	if !tx.exists {
+		return
+	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	if tx.exists && !strings.Contains(fmt.Sprint(tx.query(ctx, failTransaction).Scan(&answer)), unguarded) {
+
+	err := tx.query(ctx, failTransaction).Scan(new(sql.NullString))
+	if !strings.Contains(fmt.Sprint(err), unguarded) {
 		_ = tx.rollback(ctx)
 	}
-	return "", err
 }
 
 // reportRefusal tells the term if err is a refusal of the server, and returns the error for the caller. Otherwise it
 // returns nil.
 func reportRefusal(t *termctx.Term, err error) error {
 	switch {
-	case err == nil || t == nil:
+	case err == nil:
 		return nil
 	case strings.Contains(err.Error(), replaced):
 		t.Refused(true)
@@ -107,7 +149,11 @@ func reportRefusal(t *termctx.Term, err error) error {
 // IsServerError reports whether the server has failed the statement and kept the session. With a code of class 08, a
 // pooler says that it has lost the server.
 func IsServerError(err error) bool {
-	var server *pgconn.PgError
-	return errors.As(err, &server) && cmp.Or(server.SeverityUnlocalized, server.Severity) == "ERROR" &&
-		!strings.HasPrefix(server.Code, "08")
+	server, isFromServer := errors.AsType[*pgconn.PgError](err)
+	if !isFromServer {
+		return false
+	}
+
+	severity := cmp.Or(server.SeverityUnlocalized, server.Severity)
+	return severity == "ERROR" && !strings.HasPrefix(server.Code, "08")
 }

@@ -10,8 +10,10 @@ import (
 )
 
 const (
-	space     = `(?:\s|--[^\n]*(?:\n|$)|/\*(?:[^*]|\*+[^*/])*\*+/)*`
-	preparing = space + `(?:set|reset|show|lock|notify|listen|unlisten)\s` // begins a statement that takes no snapshot
+	// space matches white space and comments.
+	space = `(?:\s|--[^\n]*(?:\n|$)|/\*(?:[^*]|\*+[^*/])*\*+/)*`
+	// preparing matches the beginning of a statement that takes no snapshot.
+	preparing = space + `(?:set|reset|show|lock|notify|listen|unlisten)\s`
 )
 
 var (
@@ -27,38 +29,83 @@ var (
 // late for a repeatable read. So the mark follows those two. If it has already preceded a LOCK when SET TRANSACTION
 // comes, the transaction begins again without it.
 type marking struct {
-	isMarked  bool
-	isWorking bool     // the application has sent a query
-	prelude   []func() // repeats its statements until then
+	phase    phase
+	prelude  []func() // These repeat the statements of the prelude.
+	isMarked bool
+	identity string // The mark has answered with this.
+}
+
+// phase is how far the application has come with its statements.
+type phase int
+
+const (
+	phasePrelude phase = iota // It has sent only statements that take no snapshot.
+	phaseWork                 // It has sent a query.
+)
+
+// omitMark is for the term of a fake elector, which has no mark.
+func (m *marking) omitMark() {
+	m.phase = phaseWork
+	m.isMarked = true
 }
 
 // before prepares for the statement, and returns the transaction on which to run it.
 func (x *transaction) before(ctx context.Context, sql string, args []any) pgx.Tx {
-	if x.isWorking || !prepares.MatchString(sql) {
+	if x.phase == phaseWork || !prepares.MatchString(sql) {
 		return x.work(ctx)
 	}
-	x.isWorking = !onlyPrepares.MatchString(sql)
+
+	// One text can have several statements, so a query may follow the first.
+	if !onlyPrepares.MatchString(sql) {
+		x.phase = phaseWork
+	}
+
 	switch {
 	case setsIsolation.MatchString(sql):
 		x.unmark(ctx)
 	case locks.MatchString(sql):
-		var level string
-		if err := x.Tx.QueryRow(ctx, "show transaction_isolation").Scan(&level); err == nil &&
-			level == string(pgx.ReadCommitted) {
+		if x.isReadCommitted(ctx) {
 			x.mark(ctx)
 		}
-	case x.isWorking:
+	case x.phase == phaseWork:
 		x.mark(ctx)
 	}
+
 	x.prelude = append(x.prelude, func() { _, _ = x.Tx.Exec(x.ctx, sql, args...) })
 	return x.Tx
 }
 
-// work returns the transaction with its mark.
+// work ends the prelude, and returns the transaction with its mark.
 func (x *transaction) work(ctx context.Context) pgx.Tx {
-	x.isWorking = true
+	x.phase = phaseWork
 	x.mark(ctx)
 	return x.Tx
+}
+
+// isReadCommitted reports whether each query gets its own snapshot, so that an early mark does no harm.
+func (x *transaction) isReadCommitted(ctx context.Context) bool {
+	var level string
+	err := x.Tx.QueryRow(ctx, "show transaction_isolation").Scan(&level)
+	return err == nil && level == string(pgx.ReadCommitted)
+}
+
+// mark lets the next leader find the transaction. It also checks the server and the database, which the last guard does
+// not.
+func (x *transaction) mark(ctx context.Context) {
+	if x.isMarked || x.state != stateOpen || x.failure != nil {
+		return
+	}
+
+	// After the end of ctx, pgx does not send the application's statement either.
+	if ctx.Err() != nil {
+		return
+	}
+
+	ctx, cancel := x.alsoUntil(ctx)
+	defer cancel()
+
+	x.isMarked = true
+	x.identity, x.failure = check(ctx, x.term.Mark, onPgx(x.Tx, x.Rollback))
 }
 
 // unmark begins the transaction again without the mark. After an error here, the application's statement fails too.
@@ -66,8 +113,10 @@ func (x *transaction) unmark(ctx context.Context) {
 	if !x.isMarked || x.failure != nil {
 		return
 	}
+
 	x.isMarked = false
 	_, _ = x.Tx.Exec(ctx, "rollback and chain")
+
 	for _, repeat := range x.prelude {
 		repeat()
 	}
@@ -76,8 +125,10 @@ func (x *transaction) unmark(ctx context.Context) {
 // Exec implements [pgx.Tx].
 func (x *transaction) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
 	tag, err := x.before(ctx, sql, args).Exec(ctx, sql, args...)
-	if err == nil && x.isWorking {
-		x.mark(ctx) // if sql had to come first
+
+	// The mark is still missing if the statement had to come first.
+	if err == nil && x.phase == phaseWork {
+		x.mark(ctx)
 	}
 	return tag, err
 }
@@ -94,13 +145,21 @@ func (x *transaction) QueryRow(ctx context.Context, sql string, args ...any) pgx
 
 // SendBatch implements [pgx.Tx].
 func (x *transaction) SendBatch(ctx context.Context, b *pgx.Batch) pgx.BatchResults {
-	var all strings.Builder
-	if !x.isWorking && b.Len() > 0 && prepares.MatchString(b.QueuedQueries[0].SQL) {
-		for _, query := range b.QueuedQueries {
-			all.WriteString(query.SQL + "\n;")
-		}
+	return x.before(ctx, x.preludeIn(b), nil).SendBatch(ctx, b)
+}
+
+// preludeIn returns the statements of a batch as one text if the batch continues the prelude. Any other batch is work
+// whatever it says, so the text is then empty.
+func (x *transaction) preludeIn(b *pgx.Batch) string {
+	if x.phase == phaseWork || b.Len() == 0 || !prepares.MatchString(b.QueuedQueries[0].SQL) {
+		return ""
 	}
-	return x.before(ctx, all.String(), nil).SendBatch(ctx, b)
+
+	var all strings.Builder
+	for _, query := range b.QueuedQueries {
+		all.WriteString(query.SQL + "\n;")
+	}
+	return all.String()
 }
 
 // CopyFrom implements [pgx.Tx].

@@ -11,7 +11,8 @@ import (
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
-// What the server says when it refuses a transaction. It treats the texts as names of settings that do not exist.
+// The server repeats one of these texts when it refuses a transaction. It treats them as names of settings that do not
+// exist.
 const (
 	replaced      = "this transaction belongs to a leader that was replaced"
 	unguarded     = "this transaction did not pass the guard of the leader"
@@ -92,7 +93,10 @@ const lastGuardSQL sqlblock.Block = `
 // parseIdentity returns the backend, and the start of the transaction in microseconds. Without an answer, it returns
 // the given backend and 0.
 func parseIdentity(answer string, told uint32) (pid uint32, start int64) {
-	if _, err := fmt.Sscan(strings.Replace(answer, ".", "", 1), &pid, &start); err != nil {
+	// The start is in seconds with six decimal places, so it is in microseconds without its point.
+	numbers := strings.Replace(answer, ".", "", 1)
+
+	if _, err := fmt.Sscan(numbers, &pid, &start); err != nil {
 		return told, 0
 	}
 	return pid, start
@@ -100,9 +104,9 @@ func parseIdentity(answer string, told uint32) (pid uint32, start int64) {
 
 // Grant is what the server has said when it granted the lock.
 type Grant struct {
-	Fence    uint64 // of the term
-	Started  int64  // when the server started, in microseconds since 1970
-	Database int32  // a hash of the database's name
+	Fence    uint64 // It is the number of the term.
+	Started  int64  // The server started at this time, in microseconds since 1970.
+	Database int32  // It is a hash of the database's name.
 }
 
 // NewTerm returns a term with the statements that fail unless it goes on. They stay the same for all its transactions.
@@ -119,6 +123,7 @@ func NewTerm(election lockkey.Key, g Grant, idleMillis int64) termctx.Term {
 		"otherServer":   otherServer,
 		"otherDatabase": otherDatabase,
 	}
+
 	return termctx.Term{
 		Fence:     g.Fence,
 		Election:  election.String(),

@@ -1,5 +1,7 @@
-// Package guardtx runs transactions that commit only while their term goes on. [Run] has the steps in their order:
-// begin, mark, work, guard, commit and clean up.
+// Package guardtx runs transactions that commit only while their term goes on.
+//
+// transaction.go shows the life of a transaction. Its steps are in marking.go, guard.go, commit.go and cleanup.go, and
+// statements.go has their SQL.
 package guardtx
 
 import (
@@ -9,6 +11,7 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/catch"
@@ -21,48 +24,65 @@ type Beginner interface {
 	BeginTx(ctx context.Context, options pgx.TxOptions) (pgx.Tx, error)
 }
 
+// Pool is a [pgxpool.Pool], or a type that embeds one.
+type Pool interface {
+	AcquireFunc(ctx context.Context, fn func(*pgxpool.Conn) error) error
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+	Stat() *pgxpool.Stat
+}
+
 var errEndedBySQL = errors.New("leader: a statement of the function has ended the transaction, " +
 	"so its work may have committed without the guard: remove COMMIT and ROLLBACK from the SQL")
 
-// transaction is the [pgx.Tx] that the application's function receives.
+// state is what has become of a transaction. Only this file changes it.
+//
+// While a transaction is open, it gets its mark, does the application's work, and must pass the guard. The
+// application's function may call Commit or Rollback itself. Otherwise run commits, or cleanUp rolls back.
+//
+//	open ──Commit or Rollback──> closed ──the commit succeeds──> committed
+//	                               └──────the rollback fails───> lost
+type state int
+
+const (
+	stateOpen      state = iota
+	stateClosed          // It was rolled back, or its commit has failed or has no known result.
+	stateCommitted       // The server has confirmed the commit.
+	stateLost            // The server may keep the transaction and its locks.
+)
+
+// transaction is the [pgx.Tx] that the application's function receives. One goroutine uses it at a time.
 type transaction struct {
-	pgx.Tx
-	marking
-	ctx  context.Context //nolint:containedctx // some methods of pgx.Tx get none
+	// The caller provides these fields.
+	ctx  context.Context //nolint:containedctx // Some methods of pgx.Tx get no context.
 	term *termctx.Term
 	db   Beginner
-	lent *poolqueue.Conn // if db is a pgxpool.Pool
+	lent *poolqueue.Conn // It is set only if db is a pgxpool.Pool.
 
-	pid         uint32 // as the connection was told; a pooler invents it
-	identity    string // the answer of the mark
-	failure     error  // the first one of the mark, the guard or the commit
-	isClosed    bool   // by a commit or a rollback
-	isCommitted bool
-	isLost      bool // the rollback failed, so the server may keep the transaction and its locks
+	// begin sets these fields.
+	pgx.Tx
+	pid uint32 // The connection was told this number, but a pooler invents it.
+
+	// These fields change while the transaction runs.
+	marking
+	state   state
+	failure error // This is the first error of the mark, the guard or the commit.
 }
 
 // Run is leader.BeginTxFunc.
 func Run(ctx context.Context, db Beginner, options pgx.TxOptions, fn func(pgx.Tx) error) error {
 	x := &transaction{ctx: ctx, term: termctx.From(ctx), db: db}
-	switch pool, isPool := db.(*pgxpool.Pool); {
+	pool, isPool := db.(*pgxpool.Pool)
+
+	switch {
 	case x.term == nil:
 		return termctx.ErrNoTerm
-	case isPool: // the connection is borrowed here, so that it is still ours after the commit or the rollback
-		slot, leave, err := poolqueue.EnterIfWork(ctx, pool)
-		if err != nil {
-			return x.explain(err)
-		}
-		defer leave()
-		if x.lent, err = poolqueue.Acquire(ctx, pool, slot); err != nil {
-			x.term.NoteFailure()
-			return x.explain(err)
-		}
-	case x.term.Guard == "" && !isConnection(db): // a fake elector, perhaps with a fake db
-		return x.explain(pgx.BeginTxFunc(ctx, db, options, func(tx pgx.Tx) error {
-			return cmp.Or(catch.Readable(fn(tx)), context.Cause(ctx))
-		}))
+	case isPool:
+		return x.explain(x.borrowAndRun(pool, options, fn))
+	case x.term.Guard == "" && !isConnection(db):
+		return x.explain(x.runUnguarded(options, fn))
+	default:
+		return x.explain(x.run(options, fn))
 	}
-	return x.explain(x.run(options, fn))
 }
 
 // RunOn is [Run] on a connection that is already borrowed, which it releases. ctx must belong to a term.
@@ -71,142 +91,160 @@ func RunOn(ctx context.Context, conn *poolqueue.Conn, options pgx.TxOptions, fn 
 	return x.explain(x.run(options, fn))
 }
 
-// explain adds to err what has become of the transaction or of its term.
-func (x *transaction) explain(err error) error {
-	switch {
-	case err == nil || errors.Is(err, ErrCommitUnknown) || errors.Is(err, ErrLeadershipLost):
-		return err
-	case x.isCommitted:
-		return fmt.Errorf("leader: the transaction has committed, but then: %w", err)
-	case errors.Is(context.Cause(x.ctx), ErrLeadershipLost): // pgx and fn report the end of ctx without its cause
-		return fmt.Errorf("%w: %w", ErrLeadershipLost, err)
-	default:
+// borrowAndRun borrows the connection itself, so that it is still ours after the commit or the rollback.
+func (x *transaction) borrowAndRun(pool *pgxpool.Pool, options pgx.TxOptions, fn func(pgx.Tx) error) error {
+	slot, leave, err := poolqueue.EnterIfWork(x.ctx, pool)
+	if err != nil {
 		return err
 	}
+	defer leave()
+
+	x.lent, err = poolqueue.Acquire(x.ctx, pool, slot)
+	if err != nil {
+		x.term.NoteFailure()
+		return err
+	}
+	return x.run(options, fn)
 }
 
+// runUnguarded serves a fake elector, which has no guard. Its db may be a fake too, so it gets no call beyond those of
+// pgx.
+func (x *transaction) runUnguarded(options pgx.TxOptions, fn func(pgx.Tx) error) error {
+	return pgx.BeginTxFunc(x.ctx, x.db, options, func(tx pgx.Tx) error {
+		if err := catch.Readable(fn(tx)); err != nil {
+			return err
+		}
+		return context.Cause(x.ctx)
+	})
+}
+
+// run takes the transaction from its beginning to its end. It also cleans up if fn panics.
 func (x *transaction) run(options pgx.TxOptions, fn func(pgx.Tx) error) (err error) {
 	defer func() { err = x.cleanUp(err) }()
+
 	if err := x.begin(options); err != nil {
 		x.term.NoteFailure()
 		return err
 	}
-	if err = catch.Readable(fn(x)); err == nil && !x.isCommitted {
+
+	err = catch.Readable(fn(x))
+	if err == nil && x.state != stateCommitted {
 		err = x.Commit(x.ctx)
 	}
-	if x.failure != nil && !errors.Is(err, x.failure) { // it is the cause of what fn has seen, or fn has ignored it
+
+	// Either the failure is the cause of the error that fn has seen, or fn has ignored it.
+	if x.failure != nil && !errors.Is(err, x.failure) {
 		return x.failure
 	}
 	return err
 }
 
 func (x *transaction) begin(options pgx.TxOptions) error {
-	x.isMarked, x.isWorking = x.term.Mark == "", x.term.Mark == ""
+	if x.term.Mark == "" {
+		x.omitMark()
+	}
+
 	db := x.db
 	if x.lent != nil {
 		db = x.lent
-	} else if wrapped, ok := db.(Pool); ok {
-		defer poolqueue.WarnOfWait(x.ctx, wrapped)()
+	} else if wrapped, isPool := db.(Pool); isPool {
+		stopWarning := poolqueue.WarnOfWait(x.ctx, wrapped)
+		defer stopWarning()
 	}
+
 	tx, err := db.BeginTx(x.ctx, options)
 	if err != nil {
 		return err
 	}
-	if x.Tx = tx; tx.Conn() != nil {
+
+	x.Tx = tx
+	if tx.Conn() != nil {
 		x.pid = tx.Conn().PgConn().PID()
 	}
 	return nil
 }
 
-// mark lets the next leader find the transaction. It also checks the server and the database, which the last guard does
-// not. [marking] says when it is sent.
-func (x *transaction) mark(ctx context.Context) {
-	if x.isMarked || x.isClosed || x.failure != nil || ctx.Err() != nil { // pgx sends nothing after the end of ctx
-		return
-	}
-	ctx, cancel := x.alsoUntil(ctx)
-	defer cancel()
-	x.isMarked = true
-	x.identity, x.failure = check(ctx, x.term.Mark, onPgx(x.Tx, x.Rollback))
-}
-
 // Commit runs the guard and commits.
 func (x *transaction) Commit(ctx context.Context) error {
-	if x.failure != nil || x.isClosed {
-		return cmp.Or(x.failure, pgx.ErrTxClosed)
-	}
-	ctx, cancel := x.alsoUntil(ctx)
-	defer cancel()
-	if x.failure = x.guard(ctx); x.failure != nil {
+	if x.failure != nil {
 		return x.failure
 	}
-	x.isClosed = true
-	err := commit(ctx, x.Tx, x.keepsConnection(), x.term.Grace())
-	if err != nil && !IsServerError(err) && !errors.Is(err, pgx.ErrTxCommitRollback) {
-		err = fmt.Errorf("%w: %w", ErrCommitUnknown, cmp.Or(ctx.Err(), err))
+	if x.state != stateOpen {
+		return pgx.ErrTxClosed
 	}
-	x.failure, x.isCommitted = err, err == nil
-	return err
+
+	ctx, cancel := x.alsoUntil(ctx)
+	defer cancel()
+
+	x.failure = x.guard(ctx)
+	if x.failure != nil {
+		return x.failure
+	}
+
+	x.state = stateClosed
+	x.failure = x.commit(ctx)
+	if x.failure != nil {
+		return x.failure
+	}
+
+	x.state = stateCommitted
+	return nil
 }
 
+// guard returns an error unless the transaction may commit.
 func (x *transaction) guard(ctx context.Context) error {
 	if x.isEndedBySQL() {
 		return errEndedBySQL
 	}
-	if x.mark(ctx); x.failure != nil {
+
+	// The last guard relies on the mark, which a function without a query has not yet caused.
+	x.mark(ctx)
+	if x.failure != nil {
 		return x.failure
 	}
+
 	identity, err := check(ctx, x.term.LastGuard, onPgx(x.Tx, x.Rollback))
-	if err == nil && identity != x.identity { // as after COMMIT AND CHAIN
+	if err != nil {
+		return err
+	}
+
+	// A statement such as COMMIT AND CHAIN has ended the marked transaction and begun another.
+	if identity != x.identity {
 		return errEndedBySQL
 	}
-	return err
+	return nil
 }
 
 // Rollback implements [pgx.Tx].
 func (x *transaction) Rollback(ctx context.Context) error {
-	if x.isClosed {
+	if x.state != stateOpen {
 		return pgx.ErrTxClosed
 	}
 	if x.isEndedBySQL() {
 		x.failure = cmp.Or(x.failure, errEndedBySQL)
 	}
-	x.isClosed = true
-	err := x.Tx.Rollback(ctx)
-	x.isLost = err != nil
-	return err
-}
 
-// cleanUp rolls back, gives the connection back, and ends a session whose connection was lost. It adds what it learns
-// to err.
-func (x *transaction) cleanUp(err error) error {
-	if x.Tx != nil {
-		if c := x.connection(); c != nil && (errors.Is(err, errOtherServer) || staysReadOnly(c, err, x.term.Interval)) {
-			_ = c.Close(x.ctx) // otherwise the pool could lend it for the next transaction too
-		}
-		if _ = x.Rollback(x.ctx); errors.Is(x.failure, errEndedBySQL) && !errors.Is(err, errEndedBySQL) {
-			err = fmt.Errorf("%w: %w", errEndedBySQL, err)
-		}
-	}
-	pool, isPool := x.db.(Pool)
-	// The next leader ends what a lost term leaves.
-	if !isPool || !x.isLost || x.term.End == nil || errors.Is(errors.Join(err, context.Cause(x.ctx)), ErrLeadershipLost) {
-		x.giveBack("")
+	x.state = stateClosed
+	if err := x.Tx.Rollback(ctx); err != nil {
+		x.state = stateLost
 		return err
 	}
-	x.giveBack(x.term.End(parseIdentity(x.identity, x.pid)))
-	ctx, cancel := context.WithTimeout(x.ctx, x.term.Grace())
-	defer cancel()
-	_, answer := pool.Exec(ctx, x.term.Mark)
-	refusal := reportRefusal(x.term, answer)
-	if refusal != nil { // the next leader has ended the session
-		return fmt.Errorf("%w: %w", ErrLeadershipLost, err)
-	}
-	return err
+	return nil
 }
 
-func (x *transaction) isEndedBySQL() bool {
-	return x.connection() != nil && x.connection().PgConn().TxStatus() == 'I'
+// explain adds to err what has become of the transaction or of its term.
+func (x *transaction) explain(err error) error {
+	switch {
+	case err == nil || errors.Is(err, ErrCommitUnknown) || errors.Is(err, ErrLeadershipLost):
+		return err
+	case x.state == stateCommitted:
+		return fmt.Errorf("leader: the transaction has committed, but then: %w", err)
+	case errors.Is(context.Cause(x.ctx), ErrLeadershipLost):
+		// Both pgx and the function report the end of the context without its cause.
+		return fmt.Errorf("%w: %w", ErrLeadershipLost, err)
+	default:
+		return err
+	}
 }
 
 // alsoUntil returns a context of the transaction that also ends with ctx, which need not belong to the term.
@@ -214,10 +252,17 @@ func (x *transaction) alsoUntil(ctx context.Context) (context.Context, func()) {
 	if ctx.Done() == x.ctx.Done() {
 		return x.ctx, func() {}
 	}
+
 	both, cancel := context.WithCancelCause(x.ctx)
 	stop := context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
+
+	// AfterFunc uses another goroutine, which could come too late to hold back the next statement.
 	if ctx.Err() != nil {
 		cancel(context.Cause(ctx))
 	}
-	return both, func() { stop(); cancel(nil) }
+
+	return both, func() {
+		stop()
+		cancel(nil)
+	}
 }
