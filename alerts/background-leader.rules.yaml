@@ -104,10 +104,14 @@ groups:
           summary: No {{ if eq $value -1.0 }}lasting {{ end }}leader is seen {{ with $labels.datname }}in database {{ . }} of{{ else }}for{{ end }} deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
             {{ if eq $value -1.0 -}}
-            For at least 2m, no leader of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 1m. The leaders may keep crashing, or the leader is new after an outage.
+            For at least 2m, no leader of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} has lasted 1m. The leader is new: an outage has just ended, or the leaders keep crashing.
             {{- else -}}
             For at least 2m, no leader has been seen {{ with $labels.datname }}in database {{ . }} of{{ else }}for{{ end }} deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
               {{- if not $labels.datname }} Replicas that Prometheus scrapes: {{ $value }}.{{ end }}
+            {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s}` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
+            {{- $age := printf `leader_lock_term_age_seconds%s` $lock }}
+            {{- with printf `%[1]s + time() - timestamp(%[1]s) < 70 and leader_lock_terms_total%[2]s > 1 unless on () (leader_lock_led%[2]s == 0 and leader_lock_led_seconds_total%[2]s > 0)` $age $lock | query }}
+              {{- with first . }} A new leader has just taken over.{{ end }}{{ end }}
             {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s}` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
             {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
             {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
@@ -128,6 +132,15 @@ groups:
             {{- $database := printf `{deployment=%[1]q%[2]s}` (or $labels.deployment "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0 and on (target) (leader_lock_up%[1]s == 0 unless %[2]s) unless on (target) (leader_lock_terms_total%[1]s unless on (target) leader_lock_terms_total%[3]s))` $server $old $database | query }}
               {{- with first . }} The exporter cannot ask the database (reason: {{ label `reason` . }}).{{ end }}{{ end }}
+            {{- $recovery := printf `leader_lock_database_in_recovery{deployment=%[1]q}` (or $labels.deployment "") }}
+            {{- with printf `min(last_over_time(%s[2m10s])) == 1` $recovery | query }}
+              {{- with first . }} The exporter reaches only a standby server.{{ end }}{{ end }}
+            {{- $failed := printf `plexsphere_background_leader_failed_attempts_total{deployment=%[1]q,election=%[2]q}` (or $labels.deployment "") (or $labels.election "") }}
+            {{- with printf `count(max by (instance) (irate(%s[2m10s])) * 5 > 0.5)` $failed | query }}
+              {{- with first . }} Replicas that cannot ask for the lock: {{ value . }}. Their logs say why.{{ end }}{{ end }}
+            {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q%[3]s}` (or $labels.deployment "") (or $labels.election "") (or (and $labels.datname (printf ",datname=%q" $labels.datname)) "") }}
+            {{- with printf `max(leader_lock_terms_total%[1]s - leader_lock_terms_total%[1]s offset 2m) > 2` $lock | query }}
+              {{- with first . }} {{ value . }} terms have begun in the last 2m.{{ end }}{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderMissing.md
       # The sum of the gauge is 2 or more: the same replicas claimed to lead 2m ago, and ever since.
       - alert: BackgroundLeaderMultiple
@@ -149,6 +162,9 @@ groups:
           summary: Several replicas lead the background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}.
           description: |-
             For at least 2m, {{ $value }} replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} have claimed to lead at the same time. Background work may run twice.{{ if not (and $labels.deployment) }} Their series lack the label deployment, so they may belong to different installations: add it to the scrape.{{ end }}
+            {{- $gauge := printf `plexsphere_background_leader{deployment=%[1]q,election=%[2]q}` (or $labels.deployment "") (or $labels.election "") }}
+            {{- with printf `topk by (instance) (1, min_over_time(%[1]s[2m]) >= 1 and last_over_time(%[1]s[2m] offset 2m) >= 1)` $gauge | query | sortByLabel `instance` }} Claiming to lead:
+              {{- range $i, $_ := . }}{{ if lt $i 5 }}{{ if $i }},{{ end }} {{ label `instance` . }}{{ with label `pod` . }} (pod {{ . }}){{ end }}{{ with label `namespace` . }} in namespace {{ . }}{{ end }}{{ if gt (value .) 1.0 }} with the value {{ value . }}{{ end }}{{ else if eq $i 5 }} and others{{ end }}{{ end }}.{{ end }}
             {{- $lock := printf `{lock="background-leader",deployment=%[1]q,election=%[2]q}` (or $labels.deployment "") (or $labels.election "") }}
             {{- $times := printf `(timestamp(leader_lock_holder_info%[1]s) or timestamp(leader_lock_held%[1]s))` $lock }}
             {{- $scrapes := printf `timestamp(leader_lock_up{deployment=%[1]q})` (or $labels.deployment "") }}
@@ -170,7 +186,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} claims to lead without the lock.
-          description: For at least 2m25s, a replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} has claimed to lead, but no session has held the lock. Either a second replica can become leader at any moment, or the exporter watches the wrong database.
+          description: |-
+            For at least 2m25s, a replica of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} has claimed to lead, but no session has held the lock. Either the replica has lost the lock, or it and the exporter use different databases or keys.
+            {{- $gauge := printf `plexsphere_background_leader{deployment=%[1]q,election=%[2]q}` (or $labels.deployment "") (or $labels.election "") }}
+            {{- with printf `topk by (instance) (1, min_over_time(%[1]s[2m10s]) >= 1 and last_over_time(%[1]s[2m10s] offset 2m10s) >= 1)` $gauge | query | sortByLabel `instance` }} Claiming to lead:
+              {{- range $i, $_ := . }}{{ if lt $i 5 }}{{ if $i }},{{ end }} {{ label `instance` . }}{{ with label `pod` . }} (pod {{ . }}){{ end }}{{ with label `namespace` . }} in namespace {{ . }}{{ end }}{{ if gt (value .) 1.0 }} with the value {{ value . }}{{ end }}{{ else if eq $i 5 }} and others{{ end }}{{ end }}.{{ end }}
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderPhantom.md
   # Warnings about the election, its monitoring, passes that hang, and workers.
   - name: background-leader-tickets

@@ -106,8 +106,14 @@ func (r ruler) tell(t *testing.T, end int, stories []story) {
 	for some := range slices.Chunk(stories, together) {
 		tests += r.testCase(t, end, some)
 	}
+	runOnEngine(t, map[string]string{shipped: rules, "checks.yaml": checks, "test.yaml": tests})
+}
+
+// runOnEngine saves the files, and runs test.yaml with promtool or [engine3].
+func runOnEngine(t *testing.T, files map[string]string) {
+	t.Helper()
 	dir := t.TempDir()
-	for name, content := range map[string]string{shipped: rules, "checks.yaml": checks, "test.yaml": tests} {
+	for name, content := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}

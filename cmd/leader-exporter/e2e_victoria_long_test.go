@@ -60,6 +60,7 @@ scrape_configs:
 
 	pager.await(t, `"alertname":"BackgroundLeaderMissing","deployment":"none"`)
 	pager.await(t, `"alertname":"BackgroundLeaderMultiple","deployment":"two"`)
+	pager.await(t, "Claiming to lead: "+min(m["ONE"], m["TWO"])+", "+max(m["ONE"], m["TWO"])+".")
 
 	flags := m.expand("--prometheus.url=http://$STORE --rules.elsewhere --deployment=")
 	awaitDoctor(t, flags+"wrong-port", 1, "fail +replicas +Prometheus cannot scrape.*no leader: not checked")
