@@ -63,29 +63,30 @@ type reader struct {
 	commands []runbook.Command
 	election string
 	key      lockkey.Key
+	pid      string // of the session that the reader has found
 }
 
 func (r reader) findAndEndHolder(t *testing.T, bin string) {
 	t.Helper()
-	for i, end := range r.containing(t, "pg_terminate_backend(pid)") {
-		pid := take(t, r.db, "pg_advisory_lock", r.key)
-		r.expect(t, r.containing(t, "state_change, query")[0], pid)
-		r.expect(t, r.containing(t, "pg_try_advisory_xact_lock")[0], "false")
-		if i == 0 {
-			scripts := slices.Concat(r.containing(t, "--election"), r.containing(t, "leader-exporter locks"))
-			for _, script := range slices.Compact(scripts) {
-				out, code := shell(t, bin, script)
-				// Only the library may hold the lock of an election.
-				fields, leads := strings.Fields(out), !r.key.IsElection()
-				if !slices.Contains(fields, pid) || !slices.Contains(fields, r.key.String()) || leads && code != 0 {
-					t.Errorf("%s\ndoes not show the holder %s, or exits with %d:\n%s", script, pid, code, out)
-				}
-			}
+	pid := take(t, r.db, "pg_advisory_lock", r.key)
+	r.expect(t, r.containing(t, "state_change, query")[0], pid)
+	r.expect(t, r.containing(t, "pg_try_advisory_xact_lock")[0], "false")
+
+	scripts := slices.Concat(r.containing(t, "--election"), r.containing(t, "leader-exporter locks"))
+	byName := strings.Replace(scripts[0], "'"+r.key.String()+"'", "'"+r.election+"'", 1) // as in "Find the key"
+	for _, script := range slices.Compact(append(scripts, byName)) {
+		out, code := shell(t, bin, script)
+		// Only the library may hold the lock of an election.
+		fields, leads := strings.Fields(out), !r.key.IsElection()
+		if !slices.Contains(fields, pid) || !slices.Contains(fields, r.key.String()) || leads && code != 0 {
+			t.Errorf("%s\ndoes not show the holder %s, or exits with %d:\n%s", script, pid, code, out)
 		}
-		r.expect(t, end, pid)
-		r.expect(t, r.containing(t, "state_change, query")[0])
-		r.expect(t, r.containing(t, "pg_try_advisory_xact_lock")[0], "true")
 	}
+
+	r.pid = pid
+	r.expect(t, r.containing(t, "pg_terminate_backend")[0], "true")
+	r.expect(t, r.containing(t, "state_change, query")[0])
+	r.expect(t, r.containing(t, "pg_try_advisory_xact_lock")[0], "true")
 }
 
 func (r reader) grantRight(t *testing.T) {
@@ -124,7 +125,7 @@ func (r reader) containing(t *testing.T, text string) (found []string) {
 			continue
 		}
 		filled, err := command.Fill(map[string]string{
-			"YOUR-CONNECTION-STRING": r.db.DSN, "YOUR-ELECTION": r.election, "YOUR-KEY": r.key.String(),
+			"YOUR-CONNECTION-STRING": r.db.DSN, "YOUR-KEY": r.key.String(), "YOUR-PID": r.pid,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -16,8 +16,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// requireSilence runs the command against an Alertmanager. It must silence the pages of one database or of one
-// deployment, and no others.
+// requireSilence runs the command against an Alertmanager. It must silence the pages of one deployment, and no others.
 func requireSilence(t *testing.T, command runbook.Command, values map[string]string) {
 	t.Helper()
 	url := "http://" + rig.Alertmanager(t, "{route: {receiver: nobody}, receivers: [{name: nobody}]}").Address
@@ -34,10 +33,7 @@ func requireSilence(t *testing.T, command runbook.Command, values map[string]str
 		t.Fatal(out)
 	}
 	const page = "BackgroundLeaderMissing prod/"
-	want := []string{page + "preview"}
-	if !strings.Contains(command.Text, "datname") {
-		want = []string{page, page + "preview", page + "shop"}
-	}
+	want := []string{page, page + "preview", page + "shop"}
 	pgtest.Eventually(t, time.Minute, "only these pages are silenced", func() (bool, string) {
 		out, _ := shell(t, t.TempDir(), amtool+" alert query --silenced --output=json 2>/dev/null")
 		var alerts []struct{ Labels map[string]string }

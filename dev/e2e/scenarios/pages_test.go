@@ -105,6 +105,10 @@ func (b *testbed) awaitUpdate(t *testing.T, deployment, alert, status string) (a
 func (b *testbed) requireDescriptions(t *testing.T, sc scenario) {
 	t.Helper()
 	for _, want := range sc.alerts {
+		if strings.Contains(want.description, "$claims") {
+			want.description = strings.Replace(want.description, "$claims", b.deployments[sc.name].claims(t), 1)
+		}
+
 		first := b.updatesOf(sc.name, want.alert)[0].Annotations["description"]
 		if strings.HasPrefix(first, want.description) {
 			continue
@@ -123,6 +127,24 @@ func (b *testbed) requireDescriptions(t *testing.T, sc scenario) {
 			return strings.Contains(active, `"description":"`+want.description), fmt.Sprint(err)
 		})
 	}
+}
+
+// claims asks the replicas themselves who leads, and lists their addresses.
+func (d *testDeployment) claims(t *testing.T) string {
+	t.Helper()
+	var leading []string
+	for _, r := range d.Replicas {
+		d.await(t, r.Name+" answers", func() (bool, string) {
+			metrics, err := stack.Fetch(t.Context(), r.Address, "/metrics")
+			if strings.Contains(metrics, "\nplexsphere_background_leader 1\n") {
+				leading = append(leading, r.Address)
+			}
+			return err == nil, fmt.Sprint(err)
+		})
+	}
+
+	slices.Sort(leading)
+	return strings.Join(leading, ", ")
 }
 
 // requireNothingElse fails the test unless each expected alert fired and was resolved once, with the right texts, and

@@ -24,7 +24,34 @@ const runbookFolder = "../../../docs/runbooks"
 const operator = "operator"
 
 // consult runs the command of the runbook that contains the text. It fails the test unless the answer contains want.
-func (d *testDeployment) consult(t *testing.T, alert, text, want string) {
+func (d *testDeployment) consult(t *testing.T, alert, text, want string) (answer string) {
+	t.Helper()
+	command := commandWith(t, alert, text)
+	answer = d.run(t, command)
+	if !strings.Contains(answer, want) {
+		t.Errorf("%s: no %q in the answer to\n%s\n%s", alert, want, command.Text, answer)
+	}
+	return answer
+}
+
+// evict follows the runbook to find the holder of the lock, which must show the text, and to terminate its session.
+func (d *testDeployment) evict(t *testing.T, holder string) {
+	t.Helper()
+	const alert = "BackgroundLeaderMissing"
+	answer := d.consult(t, alert, "state_change, query", holder)
+	pid := regexp.MustCompile(`pid +\| (\d+)`).FindStringSubmatch(answer)
+	if pid == nil {
+		t.Fatalf("no pid in\n%s", answer)
+	}
+
+	terminate := commandWith(t, alert, "pg_terminate_backend")
+	terminate.Text = strings.Replace(terminate.Text, "YOUR-PID", pid[1], 1)
+	if answer := d.run(t, terminate); !strings.Contains(answer, "| t") {
+		t.Errorf("the session of %s goes on:\n%s", holder, answer)
+	}
+}
+
+func commandWith(t *testing.T, alert, text string) runbook.Command {
 	t.Helper()
 	commands := slices.DeleteFunc(readRunbooks(t), func(c runbook.Command) bool {
 		return c.Alert != alert || !strings.Contains(c.Text, text)
@@ -32,9 +59,7 @@ func (d *testDeployment) consult(t *testing.T, alert, text, want string) {
 	if len(commands) != 1 {
 		t.Fatalf("the runbook %s has %d commands with %q, want 1", alert, len(commands), text)
 	}
-	if answer := d.run(t, commands[0]); !strings.Contains(answer, want) {
-		t.Errorf("%s: no %q in the answer to\n%s\n%s", alert, want, commands[0].Text, answer)
-	}
+	return commands[0]
 }
 
 func readRunbooks(t *testing.T) []runbook.Command {
@@ -56,7 +81,7 @@ func (d *testDeployment) fill(t *testing.T, c runbook.Command) string {
 	text, err := c.Fill(map[string]string{
 		"YOUR-CONNECTION-STRING": connection, "YOUR-DEPLOYMENT": d.Name, "YOUR-JOB": "leader-exporter",
 		"YOUR-LOOP": "actions-timeout", "YOUR-PID": "0", "YOUR-ROLE": d.watcher(), "YOUR-TRANSACTION": d.Name,
-		"YOUR-ELECTION": "background-leader", "YOUR-KEY": "1886156915/1",
+		"YOUR-KEY": "1886156915/1",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -170,8 +195,6 @@ func (d *testDeployment) runEverything(t *testing.T) {
 			}
 		case strings.Contains(c.Text, "state_change, query"), c.Language == "sh":
 			want = leader
-		case strings.Contains(c.Text, "pg_terminate_backend(pid)"):
-			want = "pg_terminate_backend | t"
 		}
 		if !strings.Contains(answer, want) {
 			t.Errorf("%s: no %q in the answer to\n%s\n%s", c.Alert, want, c.Text, answer)
