@@ -30,7 +30,7 @@ func BenchmarkDoctor(b *testing.B) {
 		})
 	}
 
-	manager := rig.Alertmanager(b, strings.ReplaceAll(alerts.AlertmanagerExample(), "127.0.0.1:9099", freeAddress(b)))
+	manager := rig.Alertmanager(b, routesOfTeams(freeAddress(b)))
 	servers := map[int]string{}
 	for _, size := range []int{1, 200} {
 		servers[size] = counted(startFleet(b, size, exporter, manager.Address))
@@ -61,6 +61,20 @@ func BenchmarkDoctor(b *testing.B) {
 	b.ReportMetric(float64(requests.Load()), "requests")
 	b.ReportMetric(cpu[200]/float64(b.N), "cpu-s")
 	b.ReportMetric(cpu[200]/cpu[1], "x-one-deployment")
+}
+
+// routesOfTeams returns 50 regex routes, each for four deployments. Their group_interval makes doctor ask for the
+// alerts of each receiver.
+func routesOfTeams(pager string) string {
+	var routes, receivers strings.Builder
+	for n := range 50 {
+		fmt.Fprintf(&routes, `{matchers: ['deployment=~"d(%d|%d|%d|%d)"'], receiver: team%[1]d},`, n, n+50, n+100, n+150)
+		fmt.Fprintf(&receivers, "{name: team%d, webhook_configs: [{url: 'http://%s'}]},", n, pager)
+	}
+
+	return fmt.Sprintf(`
+route: {receiver: team0, group_by: [deployment], group_interval: 30m, routes: [%s]}
+receivers: [%s]`, &routes, &receivers)
 }
 
 // serveExporterPage repeats the metrics of an exporter that sees a leader, which is cheaper than 200 exporters.
