@@ -45,10 +45,8 @@ contents:
   - {dst: /etc/leader-exporter, type: dir, file_info: {mode: 0750}}
   - {src: deploy/package/leader-exporter.yml, dst: /etc/leader-exporter/leader-exporter.yml, type: config|noreplace}
 
-  - {src: deploy/prometheus/background-leader.rules.yaml, dst: /usr/share/leader-exporter/background-leader.rules.yaml}
-  - {src: deploy/prometheus/deprecated.rules.yaml, dst: /usr/share/leader-exporter/deprecated.rules.yaml}
-  - {src: dashboards/fleet.json, dst: /usr/share/leader-exporter/dashboards/fleet.json}
-  - {src: dashboards/deployment.json, dst: /usr/share/leader-exporter/dashboards/deployment.json}
+  # Not in /usr/share/doc, which minimal systems leave out. dev/release/share.sh lists the files.
+  - {src: dist/package/share/, dst: /usr/share/leader-exporter}
 
   - {src: dist/package/leader-exporter.1.gz, dst: /usr/share/man/man1/leader-exporter.1.gz}
   - {src: dist/package/completion.bash, dst: /usr/share/bash-completion/completions/leader-exporter}

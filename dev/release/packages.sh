@@ -21,6 +21,8 @@ done
 "$files/leader-exporter" manual | gzip -9 -n >"$files/leader-exporter.1.gz"
 rm "$files/leader-exporter"
 
+dev/release/share.sh "$files/share"
+
 gzip -9 -n <CHANGELOG.md >"$files/changelog.gz"
 gzip -9 -n >"$files/changelog.Debian.gz" <<EOF
 leader-exporter ($(echo "$version" | sed 's/-/~/')-1) stable; urgency=medium

@@ -67,12 +67,12 @@ image-push: ## Push the image that "make image" built to IMAGE, a registry and a
 # The platforms of the archives.
 ARCHIVE_MACHINES = $(RELEASE_MACHINES) darwin/amd64 darwin/arm64 windows/amd64
 
-# The archives contain the licences that "make packages" collected.
+# The archives contain the licences, rules and runbooks that "make packages" collected.
 .PHONY: archives
 archives: packages ## Pack the binary for each platform, also for macOS and Windows, into dist/
 	@$(MAKE) sbom RELEASE_MACHINES='$(ARCHIVE_MACHINES)'
 	@$(RELEASE_RUN) ./pack -dist $(RELEASE_DIST) -version $(RELEASE_VERSION) \
-		$(CURDIR)/LICENSE $(CURDIR)/dist/package/copyright
+		$(CURDIR)/LICENSE $(CURDIR)/dist/package/copyright $(CURDIR)/dist/package/share/*
 
 .PHONY: release
 release: ## Build all files of the release VERSION, such as v0.1.0, into dist/

@@ -116,6 +116,9 @@ func TestTwoClonesGiveTheSameRelease(t *testing.T) {
 		t.Log(must(t, folder, "make", args...))
 		dist := filepath.Join(folder, "dist")
 		must(t, dist, "sha256sum", "--check", "SHA256SUMS")
+		archive := "leader-exporter-" + version[1:] + ".linux-" + runtime.GOARCH
+		must(t, dist, "tar", "--list", "--file="+archive+".tar.gz",
+			archive+"/prometheus.yml", archive+"/docs/runbooks/BackgroundLeaderMissing.md")
 		content, err := os.ReadFile(filepath.Join(dist, "SHA256SUMS"))
 		if err != nil {
 			t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,6 +55,14 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 		inRPM := list(host(t, "sh", "-c", `rpm -qlp "$0" | sort`, rpm))
 		if diff := cmp.Diff(inDeb, inRPM); diff != "" || len(inDeb) < 10 {
 			t.Errorf("%s (-deb +rpm):\n%s", machine[0], diff)
+		}
+		for _, name := range []string{
+			"prometheus.yml", "background-leader.rules.yaml", "deprecated.rules.yaml", "alertmanager.example.yml",
+			"dashboards/fleet.json", "dashboards/deployment.json", "docs/runbooks/BackgroundLeaderMissing.md",
+		} {
+			if !slices.Contains(inDeb, "/usr/share/leader-exporter/"+name) {
+				t.Errorf("%s: the packages lack %s", machine[0], name)
+			}
 		}
 		if out := host(t, "lintian", "--allow-root", "--fail-on=error,warning", deb); out != "" {
 			t.Errorf("lintian:\n%s", out)

@@ -1,5 +1,5 @@
-// Command pack packs the binaries in dist/bin into one archive per platform. Its arguments are more files for each
-// archive. "make archives" calls it.
+// Command pack packs the binaries in dist/bin into one archive per platform. Its arguments are more files and folders
+// for each archive. "make archives" calls it.
 package main
 
 import (
@@ -7,6 +7,7 @@ import (
 	"compress/gzip"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -40,21 +41,41 @@ func run(dist, version string, more []string) error {
 		name := fmt.Sprintf("leader-exporter-%s.%s", version, platform)
 		files := []archive.File{{Name: name + "/", Mode: os.ModeDir | 0o755}}
 		for _, path := range append([]string{binary}, more...) {
-			content, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
 			mode := os.FileMode(0o644)
 			if path == binary {
 				mode = 0o755
 			}
-			files = append(files, archive.File{Name: name + "/" + filepath.Base(path), Mode: mode, Content: content})
+			entries, err := read(path, name, mode)
+			if err != nil {
+				return err
+			}
+			files = append(files, entries...)
 		}
 		if err := write(filepath.Join(dist, name), platform, time.Unix(seconds, 0), files); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// read returns the entries for a file, or for a folder with all its files, below the archive's folder parent. The files
+// get this mode.
+func read(path, parent string, mode os.FileMode) (files []archive.File, _ error) {
+	outer := os.DirFS(filepath.Dir(path))
+	err := fs.WalkDir(outer, filepath.Base(path), func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() {
+			files = append(files, archive.File{Name: parent + "/" + name + "/", Mode: os.ModeDir | 0o755})
+			return nil
+		}
+
+		content, err := fs.ReadFile(outer, name)
+		files = append(files, archive.File{Name: parent + "/" + name, Mode: mode, Content: content})
+		return err
+	})
+	return files, err
 }
 
 // write writes a zip file for Windows, and a compressed tar file for other platforms.

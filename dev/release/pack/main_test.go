@@ -20,7 +20,7 @@ func TestZipForWindowsHasTheTimeOfTheCommit(t *testing.T) {
 	folder := filepath.Join(dist, "bin", "windows_amd64")
 	if err := errors.Join(os.MkdirAll(folder, 0o755),
 		os.WriteFile(filepath.Join(folder, "leader-exporter.exe"), []byte("program"), 0o600),
-		run(dist, "1.2.3", []string{"../../../LICENSE"}),
+		run(dist, "1.2.3", []string{"../../../LICENSE", "../../../examples"}),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -32,6 +32,11 @@ func TestZipForWindowsHasTheTimeOfTheCommit(t *testing.T) {
 	defer files.Close()
 	if content, err := fs.ReadFile(files, name+"/leader-exporter.exe"); string(content) != "program" {
 		t.Errorf("the program is %q: %v", content, err)
+	}
+	for _, path := range []string{"LICENSE", "examples/python/replica.py"} {
+		if content, err := fs.ReadFile(files, name+"/"+path); len(content) == 0 {
+			t.Errorf("%s is missing or empty: %v", path, err)
+		}
 	}
 	for _, file := range files.File {
 		if file.Modified.Unix() != 1798000000 {
