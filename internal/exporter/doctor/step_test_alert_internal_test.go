@@ -27,15 +27,19 @@ func testAlertRows() []row {
 
 	return from(func(s *setup) { s.loadTest("") }, []row{
 		{"test takes the way of the pages", "yes yes 0", same, asShipped},
-		{"test misses the pager", "yes yes 0", "Test goes to tickets" + butPage + `goes to pager\. Change`,
-			routes("{" + forPages + "}")},
+		{
+			"test misses the pager", "yes yes 0", "Test goes to tickets" + butPage + `goes to pager\. Change`,
+			routes("{" + forPages + "}"),
+		},
 		{"test takes a route like that of the pages", "yes yes 0", same, routes("{" + forTest + "}" + toPager)},
 		{"pages also go to nobody", "yes yes 0", same, func(s *setup) {
 			s.routes("{match: {deployment: prod}, receiver: nobody, continue: true}" + toPager)
 		}},
 		{"test goes to nobody", "yes yes 0", "Test goes to nobody", routes("{" + forPages + "}, {receiver: nobody}")},
-		{"test misses one of two receivers", "yes yes 0", butPage + "goes to pager and tickets",
-			routes("{match: {deployment: prod}, continue: true}" + toPager)},
+		{
+			"test misses one of two receivers", "yes yes 0", butPage + "goes to pager and tickets",
+			routes("{match: {deployment: prod}, continue: true}" + toPager),
+		},
 		{"test misses the pager of another deployment", "yes yes 0", `"shop"} goes to tickets`, func(s *setup) {
 			s.replica(api3+`deployment="shop"`, 1, 1)
 			s.routes("{match: {deployment: shop}}" + toPager)
@@ -63,13 +67,19 @@ func testAlertRows() []row {
 			s.routingErr = errTimeout
 		}},
 
-		{"test is muted at night", "yes yes 0", "Test is kept from pager in the time interval night" + butPage + "has no",
-			routes("{" + forTest + "mute_time_intervals: [night]}" + toPager)},
-		{"only the pages have hours", "? ? 0", butPage + "reaches pager only in the time interval day",
-			routes("{" + forPages + "active_time_intervals: [day]}" + toPager)},
+		{
+			"test is muted at night", "yes yes 0", "Test is kept from pager in the time interval night" + butPage + "has no",
+			routes("{" + forTest + "mute_time_intervals: [night]}" + toPager),
+		},
+		{
+			"only the pages have hours", "? ? 0", butPage + "reaches pager only in the time interval day",
+			routes("{" + forPages + "active_time_intervals: [day]}" + toPager),
+		},
 		{"test has the hours of the pages", "? ? 0", same, routes("{receiver: pager, active_time_intervals: [day]}")},
-		{"test waits longer", "yes yes 0", "Test has a group_wait of 10m" + butPage + "has a group_wait of 30s",
-			routes("{" + forTest + "group_wait: 10m}" + toPager)},
+		{
+			"test waits longer", "yes yes 0", "Test has a group_wait of 10m" + butPage + "has a group_wait of 30s",
+			routes("{" + forTest + "group_wait: 10m}" + toPager),
+		},
 		{"test joins a group", "yes yes 0", "Test waits for a group_interval of 6h" + butPage, func(s *setup) {
 			s.routes("{receiver: pager, group_interval: 6h}")
 			s.hold(madeUp)
