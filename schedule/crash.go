@@ -11,7 +11,7 @@ import (
 
 // An attempt without an end was interrupted: its process has crashed, or its replica has lost the lock. Nothing says
 // which job has caused a crash, so each one that was running is a suspect. The next leader starts the suspects one at
-// a time (turn.go), and this file holds back a job that is interrupted again.
+// a time (turn.go), and this file holds back a job that is interrupted again. life.go says what becomes of the work.
 
 // mayCrash reports whether this attempt and the one before were interrupted. It then counts as a failure.
 func (a attempt) mayCrash() bool { return a.isInterrupted && a.interruptions > 1 }

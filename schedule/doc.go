@@ -12,7 +12,8 @@
 //
 // A second table has the last attempt of each job. [RunNow], [Pause], [Resume], [Skip] and [Remove] change a job.
 //
-// docs/schedule.md explains the usual cases, and docs/maintainers/rules.md has the exact rules.
+// docs/schedule.md explains the usual cases, and docs/maintainers/rules.md has the exact rules, which tests cite by
+// their numbers, such as S1. To read the code, begin with life.go.
 //
 // # Specs
 //
@@ -37,10 +38,12 @@
 // To give up on a run, return nil. After a failed statement, however, the transaction of NewTx cannot commit, so the
 // job runs again. To undo your writes and still give up, do the work in a savepoint, with pgx.BeginFunc(ctx, tx, …).
 //
+// If the leader stops or dies before a job's next due time has committed, the next leader repeats the run with the same
+// due time. By then, the transaction of NewTx was rolled back, whereas the work of New may have had its effect.
+//
 // A crash interrupts all running jobs. The next leader starts them one at a time, so that the one that crashes does not
 // keep interrupting the others. After two interruptions in a row, a job waits before its next attempt. That wait starts
-// at one second and grows fourfold, up to an hour. A graceful shutdown is no interruption: the next leader repeats the
-// run with the same due time.
+// at one second and grows fourfold, up to an hour. A graceful shutdown is no interruption.
 //
 // # Changing a job
 //

@@ -36,12 +36,13 @@ import (
 //	NewTx:  [begin attempt]  [write next due time, WORK]                          [end attempt]
 //	New:    [begin attempt]  [write row unchanged]  WORK  [write next due time]   [end attempt]
 //
-// PostgreSQL refuses these transactions once another replica has taken over, except the one that ends the attempt
-// (result.go). If the leader dies after the work, it only matters whether the next due time has committed:
+// The guard (leader.Guard) makes PostgreSQL refuse these transactions once another replica has taken over, except the
+// one that ends the attempt (result.go). If the leader dies after the work, it only matters whether the next due time
+// has committed:
 //
 //   - If it has not, the row is still due. The next leader finds an attempt without an end, counts an interruption
-//     (crash.go), and calls the function again with the same due time. The first work of NewTx was rolled back, so it
-//     commits once. The first work of New has had its effect, so it happens twice.
+//     (crash.go), and calls the function again with the same due time. The first transaction of NewTx was rolled
+//     back, so its writes commit once. The first work of New has had its effect, so it happens twice.
 //   - If it has, nothing runs again. The attempt has no end, but it is for an earlier due time and so counts as no
 //     interruption.
 //

@@ -43,10 +43,10 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 		isTx, hasCommitted bool
 		calls, effects     int32
 	}{
-		"NewTx, before the commit": {isTx: true, calls: 2, effects: 1},
-		"NewTx, after the commit":  {isTx: true, hasCommitted: true, calls: 1, effects: 1},
-		"New, before the commit":   {calls: 2, effects: 2},
-		"New, after the commit":    {hasCommitted: true, calls: 1, effects: 1},
+		"NewTx, before the next due time commits": {isTx: true, calls: 2, effects: 1},
+		"NewTx, after the next due time commits":  {isTx: true, hasCommitted: true, calls: 1, effects: 1},
+		"New, before the next due time commits":   {calls: 2, effects: 2},
+		"New, after the next due time commits":    {hasCommitted: true, calls: 1, effects: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -75,7 +75,8 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 			network, through := proxyTo(t, db)
 			var isDead atomic.Bool
 			die := sync.OnceFunc(func() { network.Isolate(); isDead.Store(true) })
-			beforeTheEnd := func(c *pgxpool.Config) { c.ConnConfig.Tracer = statementHook{"failures = 0", die} }
+			const endOfAttempt = "failures = 0" // a part of succeedSQL
+			beforeTheEnd := func(c *pgxpool.Config) { c.ConnConfig.Tracer = statementHook{endOfAttempt, die} }
 			old := start(db.Pool(t, through, beforeTheEnd), func() {
 				if !test.hasCommitted {
 					die()
