@@ -23,7 +23,7 @@ import (
 const (
 	ours          = "leader-exporter"
 	sqlExporter   = "sql_exporter"
-	releaseCommit = "3b4ecfdf"
+	releaseCommit = "1a5ee737"
 	releasePrefix = "release "
 	released      = releasePrefix + releaseCommit
 )

@@ -4,8 +4,7 @@ package compat_test
 
 import (
 	"archive/zip"
-	"os"
-	"slices"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -30,21 +29,31 @@ func recordAPI(t *testing.T, folder, importPath, file string) {
 	write(t, file, content.String())
 }
 
-// checkAPI requires that apidiff finds exactly the conflicts of the release.
+// recordedAPI returns the folder of the newest release. Only that one has a record of the Go API, which covers the older
+// releases: it was made after the comparison with its predecessor had passed.
+func recordedAPI(t *testing.T) (release string) {
+	t.Helper()
+	records := glob(t, "testdata/releases/*/main.api")
+	if len(records) > 1 {
+		t.Fatalf("want only the newest record of the API, got %q", records)
+	}
+
+	return filepath.Dir(records[0])
+}
+
+// checkAPI requires that apidiff finds no incompatible change.
 func checkAPI(t *testing.T, release, today string) {
-	listed, _ := os.ReadFile(release + "/conflicts.txt") // optional
-	conflicts := lines(string(listed))
-	for file, folder := range map[string]string{"/main.api": "./", "/plugin.api": "./grafana-plugin/"} {
-		for _, change := range lines(run(t, ".", "apidiff", "-m", "-incompatible", release+file, today+file)) {
-			change = strings.Replace(change, "- ./", folder, 1)
-			if i := slices.Index(conflicts, strings.Fields(change)[0]); i >= 0 {
-				conflicts = slices.Delete(conflicts, i, i+1)
-			} else {
-				t.Error(change)
-			}
+	changes := func(before, after string) []string {
+		return lines(run(t, ".", "apidiff", "-m", "-incompatible", before, after))
+	}
+
+	for _, file := range []string{"/main.api", "/plugin.api"} {
+		for _, change := range changes(release+file, today+file) {
+			t.Error(change)
 		}
 	}
-	if len(conflicts) > 0 {
-		t.Errorf("apidiff misses the known conflicts %q", conflicts)
+
+	if len(changes(release+"/main.api", today+"/plugin.api")) == 0 {
+		t.Error("apidiff finds no difference between two unrelated modules")
 	}
 }

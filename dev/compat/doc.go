@@ -2,8 +2,7 @@
 //
 // testdata/releases has a folder for each release, which "make add-release" writes. Never change one:
 //
-//	main.api, plugin.api   the exported Go API of both modules, in the format of apidiff
-//	conflicts.txt          Go names that a later release declares differently; only the first release has this file
+//	main.api, plugin.api   the exported Go API of both modules, in the format of apidiff; only the newest has them
 //	examples/              the Go examples and example programs, except for packages that an earlier record has
 //	commands.txt           command lines that succeed in testdata/input; URL stands for a running exporter
 //	routes.txt             requests that get status 200

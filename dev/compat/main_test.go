@@ -30,9 +30,13 @@ func TestMain(m *testing.M) { pgtest.Main(m) }
 func TestCompatWithEachRelease(t *testing.T) {
 	d := deploy(t)
 	today := record(t, d)
+	newest, compared := recordedAPI(t), false
+	t.Run("api", func(t *testing.T) {
+		checkAPI(t, newest, today)
+		compared = true // -run can leave this out
+	})
 	for _, release := range glob(t, "testdata/releases/*") {
 		t.Run(filepath.Base(release), func(t *testing.T) {
-			t.Run("api", func(t *testing.T) { checkAPI(t, release, today) })
 			t.Run("lists", func(t *testing.T) { checkLists(t, release, today) })
 			t.Run("commands", func(t *testing.T) { d.checkCommands(t, release) })
 			t.Run("routes", func(t *testing.T) { d.checkRoutes(t, release) })
@@ -54,14 +58,23 @@ func TestCompatWithEachRelease(t *testing.T) {
 			checkExamples(t, today)
 		}
 	})
-	if *add != "" && !t.Failed() {
-		dropRecordedExamples(t, today+"/examples")
-		folder := "testdata/releases/" + *add
-		must(t, os.Mkdir(folder, 0o755)) // fails if the release exists
-		must(t, os.CopyFS(folder, os.DirFS(today)))
-		for _, list := range glob(t, "testdata/next/*") {
-			write(t, list, "")
-		}
+	if *add != "" && compared && !t.Failed() {
+		addRelease(t, today, newest)
+	}
+}
+
+// addRelease saves today's record as a release. Its API replaces that of the previous release.
+func addRelease(t *testing.T, today, previous string) {
+	dropRecordedExamples(t, today+"/examples")
+	folder := "testdata/releases/" + *add
+	must(t, os.Mkdir(folder, 0o755)) // fails if the release exists
+	must(t, os.CopyFS(folder, os.DirFS(today)))
+
+	for _, api := range glob(t, previous+"/*.api") {
+		must(t, os.Remove(api))
+	}
+	for _, list := range glob(t, "testdata/next/*") {
+		write(t, list, "")
 	}
 }
 
