@@ -67,12 +67,22 @@ func (j *Job) calendarOf(r row) calendar.Calendar {
 		return j.calendar
 	}
 
-	zone, _ := time.LoadLocation(r.zone) // The job's own zone stands in for one that this replica does not know.
-	old, err := calendar.Parse(r.spec, cmp.Or(zone, j.config.Location))
+	old, err := calendar.Parse(r.spec, j.zoneOf(r))
 	if err != nil {
 		return j.calendar
 	}
 	return old
+}
+
+// zoneOf returns the zone in which the row was planned. The job's own zone stands in for one that this replica does not
+// know. It also comes first, because the name of a fixed zone can load a different one.
+func (j *Job) zoneOf(r row) *time.Location {
+	if r.zone == j.config.Location.String() {
+		return j.config.Location
+	}
+
+	zone, _ := time.LoadLocation(r.zone)
+	return cmp.Or(zone, j.config.Location)
 }
 
 // isAdded reports whether RunNow has set the row's due time: the spec lacks that time, and there was a command since

@@ -82,3 +82,19 @@ func TestChangedSpecPlansAfterTheLastRun(t *testing.T) {
 		}
 	}
 }
+
+// S6: A zone without a name is stored as an empty text, which package time would load as UTC.
+func TestChangedSpecKeepsAZoneWithoutAName(t *testing.T) {
+	zone := time.FixedZone("", 9*60*60)
+	at := func(day, hour int) time.Time { return time.Date(2027, time.March, day, hour, 0, 0, 0, zone) }
+	parsed, err := calendar.Parse("0 3 * * *", zone)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	j := &Job{config: Config{Spec: "0 3 * * *", Location: zone}, calendar: parsed}
+	stored := row{spec: "0 12 * * *", zone: zone.String(), lastDue: at(24, 12), due: at(25, 12)}
+	if got, want := j.plan(stored, at(24, 13)).due, at(25, 3); !got.Equal(want) {
+		t.Errorf("next due at %v, want %v", got, want)
+	}
+}
