@@ -49,7 +49,7 @@
 //
 // When a spec or a time zone changes, a run that was already due still happens. A daily, weekly or monthly job that
 // moves to another time runs only once in the current day, week or month. If it has not run yet and its new time has
-// passed, it runs at once.
+// passed, it runs at once. A spec that is rewritten for the same moments in another zone keeps its next due time.
 //
 // Jobs are stored by election and name. If a due time passes during the rollout of a new name, or before its rollback,
 // the job can commit under both names. The new name does not catch up on a run that is overdue or failing under the old
@@ -88,6 +88,8 @@
 //     until you call RunNow.
 //   - A new job misses a due time that passed before its first leader was started. Deleting a job's row can, rarely,
 //     repeat a run.
+//   - If you change a daily job's zone and time, and roll that back on a day on which the clocks change, the job can
+//     leave out one run.
 //   - [Config.Schema] does not separate elections. If each tenant has its own schema and Runner, give each its own
 //     election too.
 package schedule

@@ -80,7 +80,7 @@ func (c Calendar) isInterval() bool {
 // Meant returns the due time for which a stored one stands. That is the stored one itself, unless it was computed
 // before the zone got new rules. It can then be a few hours early, and the job must not run again after those hours.
 func (c Calendar) Meant(stored time.Time) time.Time {
-	// New rules move the clocks of a zone by at most this much.
+	// A larger difference is not taken for new rules of the zone.
 	const largestChange = 3 * time.Hour
 
 	if c.isInterval() || c.zone.String() == "UTC" {

@@ -33,7 +33,7 @@ type Job struct {
 	Missed      int64
 	PausedUntil time.Time // It is zero unless the job is paused now.
 
-	// The other fields describe the last attempt. A replica of an earlier release records none, so its runs do not show.
+	// The other fields come from the table of attempts, in which a replica of an earlier release records no runs.
 	IsRunning bool
 	MayHang   bool // The run has lasted far beyond the following due time.
 	Began     time.Time
