@@ -59,7 +59,9 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	}
 	defer response.Body.Close()
 
-	decoder := json.NewDecoder(io.LimitReader(response.Body, int64(q.Limit)*maxTermBytes))
+	maxBytes := int64(q.Limit) * maxTermBytes
+	body := &io.LimitedReader{R: response.Body, N: maxBytes + 1}
+	decoder := json.NewDecoder(body)
 	if response.StatusCode != http.StatusOK {
 		return TermsResponse{}, refusal(response, decoder, q)
 	}
@@ -68,7 +70,11 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 		Terms [status.MaxTerms]*Term // the decoder ignores further elements of an array, but would let a slice grow
 		Next  string
 	}
-	if err := decoder.Decode(&page); err != nil {
+	switch err := decoder.Decode(&page); {
+	case body.N == 0:
+		return TermsResponse{}, fmt.Errorf("the answer is too large: the limit is %d KiB, or %d KiB per requested term",
+			maxBytes>>10, maxTermBytes>>10)
+	case err != nil:
 		return TermsResponse{}, fmt.Errorf("not a response of leader-exporter: %w", err)
 	}
 
