@@ -36,7 +36,7 @@ func fleetPanel() *dashboard.PanelBuilder {
   max by (deployment, election, datname, application_name) (leader_lock_holder_info{})
 )`
 	return panel{
-		title: "Who leads", missing: "-",
+		title: "Who leads", emptyLabel: "-",
 		description: "One row for each election. \"Leaderless DBs\" counts databases that have lost their leader while " +
 			"another has one. Gaps and overlaps are totals for the time range. \"Leads for\" is the time of the newest " +
 			"leader. Click a name for details.",

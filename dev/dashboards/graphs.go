@@ -101,7 +101,7 @@ func leadersGraph(prefix string, replicas, database query) *dashboard.PanelBuild
 // and its shades look alike.
 func whoLedPanel() *dashboard.PanelBuilder {
 	p := panel{
-		title: "Who led", unit: units.NoUnit, queries: leaderNames(rangeQuery), missing: noneSeen,
+		title: "Who led", unit: units.NoUnit, queries: leaderNames(rangeQuery),
 		description: "One colour for each leader, and one band for each election. It is empty where none was seen.",
 	}
 	style := p.lineStyle()

@@ -15,7 +15,7 @@ func jobsPanel() *dashboard.PanelBuilder {
   2 * leader_job_state{verdict=~"ok|running"} or leader_job_state{}
 ))`) + "\n" + `or on () label_replace(vector(1), "loop", "No exporter reports jobs.", "", "")`
 	return panel{
-		title: "Scheduled jobs", missing: "-",
+		title: "Scheduled jobs", emptyLabel: "-",
 		description: "Each scheduled job according to the database, with problems first. \"interrupted\" means that a run " +
 			"did not end. The next run of a paused job is not before the end of its pause. An exporter reports no jobs if " +
 			"there are none, or if it may not read them, is too old or has \"jobs: none\".",

@@ -113,6 +113,9 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 	b := p.newBuilder("table").Options(tableOptions(true)).Custom(map[string]any{"minWidth": minColumnWidth}).
 		ColorScheme(colorMode(dashboard.FieldColorModeIdThresholds)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}})
+	if p.emptyLabel != "" {
+		b.OverrideByRegexp(".*", emptyCell(p.emptyLabel)) // the columns of values override this
+	}
 	order, names, hidden := map[string]int{}, map[string]string{}, map[string]bool{"Time": true}
 	for _, l := range labels {
 		if l.title == "" {
@@ -139,6 +142,11 @@ func (p panel) table(labels []label, columns ...column) *dashboard.PanelBuilder 
 	return b.WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
 		"excludeByName": hidden, "indexByName": order, "renameByName": names,
 	}})
+}
+
+// emptyCell sets the text of a cell without a value. As the panel's default, it would also stand for a failed query.
+func emptyCell(text string) []dashboard.DynamicConfigValue {
+	return []dashboard.DynamicConfigValue{{Id: "noValue", Value: text}}
 }
 
 func tableOptions(hasHeader bool) *table.Options {

@@ -13,7 +13,7 @@ func termPanel() *dashboard.PanelBuilder {
 	const holder = "max by (election, target, datname, application_name, usename, client_addr) (leader_lock_holder_info{})"
 	const leads = "max by (election, target, datname) (leader_lock_led{} or leader_lock_held{})"
 	return panel{
-		title: "Current term", missing: "-",
+		title: "Current term", emptyLabel: "-",
 		description: "The session that holds the lock in each database. An unused database and an old primary have " +
 			"none. \"Foreign\" means an unexpected application_name.",
 	}.table(

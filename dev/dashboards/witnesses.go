@@ -65,9 +65,9 @@ func databaseSaysPanel() *dashboard.PanelBuilder {
 
 func leaderNamePanel() *dashboard.PanelBuilder {
 	return panel{
-		title: "Leader", missing: "nobody seen", queries: leaderNames(instantQuery),
+		title: "Leader", queries: leaderNames(instantQuery),
 		description: "The holder of the lock, if it leads. Without an exporter, the replica that says so.",
-	}.names(quiet, 16, 4, `more in "Current term"`)
+	}.names(quiet, 16, 4, "nobody seen", `more in "Current term"`)
 }
 
 func standbysPanel() *dashboard.PanelBuilder {

@@ -12,12 +12,15 @@ const print = (entries) => console.log(JSON.stringify(Object.fromEntries(entries
 
 // present reduces a panel to what it says about the current state.
 function present({ type, title }, shown) {
+  if (typeof shown === 'string') {
+    return shown;
+  }
   if (type === 'state-timeline') {
     return Object.values(shown).map((bars) => bars.at(-1)).join();
   }
   const lock = (row) => (row.Leads ? `${row.Leads}, ${row.State.replace(/ \(backend \d+\)|: .+/, '')}` : '');
   const describe = (row) => (title === 'Jobs' ? `${row.Job}: ${row.State}` : lock(row));
-  return Array.isArray(shown) ? shown.map(describe).join() : shown;
+  return shown.map(describe).join();
 }
 
 // No published component draws the timeline, so the jobs take its place.

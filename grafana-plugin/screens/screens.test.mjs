@@ -40,6 +40,23 @@ test('each job has one row, with the worst verdict of two exporters', async () =
   ]);
 });
 
+// A query that fails leaves no frame, or one without fields.
+test('no panel looks healthy while Prometheus does not answer', async () => {
+  const lists = ['Leader', 'Problems', 'Firing alerts', 'Not watched'];
+  const want = ({ title, type }) => {
+    const text = lists.includes(title) ? 'no data from Prometheus' : 'unknown';
+    return title === 'Replicas say' ? 'not scraped (grey)' : text + (type === 'stat' ? ' (grey)' : '');
+  };
+  for (const panels of boards.map(allPanels)) {
+    for (const failed of [() => [], ({ refId }) => ({ refId, fields: [] })]) {
+      const unanswered = panels.map((panel) => ({ ...panel, frames: panel.targets.flatMap(failed) }));
+      const { shown, faults } = await browser.draw(unanswered);
+      assert.deepEqual(shown, Object.fromEntries(panels.map((panel) => [panel.title, want(panel)])));
+      assert.deepEqual(faults, []);
+    }
+  }
+});
+
 test('jobs that the exporter cannot show are not watched', async () => {
   for (const [name, value] of Object.entries({ readable: 0, attempts_readable: 0, omitted: 7 })) {
     const input = [...deployment(), series(`leader_jobs_${name}`, { deployment: 'prod' }, value)];

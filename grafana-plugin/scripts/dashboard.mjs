@@ -128,9 +128,9 @@ const panels = {
       'the title says why. The command "leader-exporter jobs" prints the last error of each job.',
     targets: [query('jobs')],
     fieldConfig: {
-      defaults: { unit: 'none', noValue: 'No jobs to show', ...table },
+      defaults: { unit: 'none', ...table },
       overrides: [
-        // Grafana shows the text of an empty table in empty cells too.
+        // As the panel's default, this text would also stand for a failed query.
         { matcher: { id: 'byRegexp', options: '.*' }, properties: [{ id: 'noValue', value: '-' }] },
         override('state', 'custom.cellOptions', { type: 'color-text' }),
         ...jobColumns.overrides,

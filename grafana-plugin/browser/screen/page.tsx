@@ -30,7 +30,11 @@ function render(panels: Prepared[]) {
 render([]);
 const fonts = Promise.all(['400', '500'].map((weight) => document.fonts.load(`${weight} 14px Inter`)));
 
-function read({ type, data }: Prepared, drawn: Element) {
+function read({ type, data, fieldConfig }: Prepared, drawn: Element) {
+  // Failed queries leave no fields. Grafana then replaces all but a stat with this text, in code that no package has.
+  if (type !== 'stat' && data.every(({ fields }) => fields.length === 0)) {
+    return fieldConfig.defaults.noValue ?? 'No data';
+  }
   switch (type) {
     case 'stat':
       return readStat(drawn);

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/grafana/grafana-plugin-sdk-go/backend"
 )
 
@@ -104,8 +105,31 @@ func TestDashboardInEachState(t *testing.T) {
 	}
 	expect("database down",
 		"unknown (grey) | unknown (grey), unknown | unknown (grey) | unknown (grey) | unknown (grey)")
+}
+
+func TestDashboardIsNotHealthyWhileTheExporterDoesNotAnswer(t *testing.T) {
+	t.Parallel()
+	database := databaseWithJobs(t)
+	acquireLock(t, database, "api/a")
+	p := startExporter(t, dsn(database), "127.0.0.1:0")
+	refresh := openDashboard(t, p.url, database)
+	eventually(t, func() (bool, any) {
+		shown := refresh()
+		return strings.Contains(shown["Jobs"], "007: ok (green)"), shown
+	})
+
 	p.stop()
-	expect("deployment vanished", "unknown (grey) |  |  | unknown (grey) | unknown (grey)")
+
+	const tile, other = "unknown (grey)", "No data"
+	want := map[string]string{
+		"Leader": tile, "Leaders now": tile, "Sessions that hold the lock": tile, "Heartbeat age": "unknown (plain)",
+		"Who leads": other, "Leaders over time": other, "Jobs": other, "Terms": other,
+		"Changes":   "", // its row "disconnected" arrives through Grafana Live
+		"illegible": "",
+	}
+	if diff := cmp.Diff(want, refresh()); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
 }
 
 func TestDashboardIsNotGreenForAnUnverifiedHolder(t *testing.T) {
