@@ -125,9 +125,12 @@ func (c *Client) get(ctx context.Context, path string, query url.Values, answer 
 	if kind, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type")); kind != "application/json" {
 		return fmt.Errorf("exporter: %w: its content type is %q", ErrNotJSON, kind)
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer+1))
 	if err != nil {
 		return fmt.Errorf("exporter: read %s: %w", path, err)
+	}
+	if len(body) > maxAnswer {
+		return fmt.Errorf("exporter: read %s: the answer is too large: the limit is %d MiB", path, maxAnswer>>20)
 	}
 	if err := json.Unmarshal(body, answer); err != nil {
 		return fmt.Errorf("exporter: %w: %w", ErrNotJSON, err)

@@ -227,6 +227,27 @@ func TestTermsLimitsNumberOfPages(t *testing.T) {
 	}
 }
 
+func TestClientReadsAnAnswerUpToItsLimit(t *testing.T) {
+	const limit, locks = 32 << 20, `{"locks":[{"target":"a"}]}`
+	read := func(size int) (exporter.Locks, error) {
+		return clientOf(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = w.Write([]byte(strings.Repeat(" ", size-len(locks)) + locks))
+		}).Locks(t.Context(), exporter.Filter{})
+	}
+
+	if got, err := read(limit); err != nil || len(got.Locks) != 1 {
+		t.Errorf("at the limit: got %+v, %v", got, err)
+	}
+
+	// For ErrNotJSON, the health check would say that the server is no exporter.
+	const want = "api/v1/locks: the answer is too large: the limit is 32 MiB"
+	_, err := read(limit + 1)
+	if err == nil || errors.Is(err, exporter.ErrNotJSON) || !strings.Contains(err.Error(), want) {
+		t.Errorf("over the limit: got %v; want %q in it", err, want)
+	}
+}
+
 func TestErrorsDescribeResponse(t *testing.T) {
 	for name, c := range map[string]struct {
 		handler http.HandlerFunc
