@@ -160,3 +160,10 @@ func TestHealthCheckReportsCause(t *testing.T) {
 		})
 	}
 }
+
+// The recorded locks include a free one and an unknown one, and each of their holders leads.
+func TestHealthCheckBlamesNoHolderForAFreeOrUnknownLock(t *testing.T) {
+	if well, message := health(t, recorded(t)); !well || strings.Contains(message, "does not lead") {
+		t.Errorf("well %v: %s", well, message)
+	}
+}
