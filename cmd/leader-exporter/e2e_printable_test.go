@@ -52,7 +52,10 @@ func hostileDatabase(t *testing.T) (exporter, leader string) {
 	t.Helper()
 	server := pgtest.Database(t).Server
 	name := pgx.Identifier{hostileName}.Sanitize()
-	for _, sql := range []string{"CREATE ROLE " + name + " LOGIN", "CREATE DATABASE " + name} {
+	for _, sql := range []string{
+		"CREATE ROLE unnamed LOGIN", renameSQL("pg_authid", "rolname", hostileName),
+		"CREATE DATABASE unnamed", renameSQL("pg_database", "datname", hostileName),
+	} {
 		if err := server.Exec(t.Context(), "postgres", sql); err != nil {
 			t.Fatal(err)
 		}
@@ -67,6 +70,11 @@ func hostileDatabase(t *testing.T) (exporter, leader string) {
 	exporter = server.DSN(url.PathEscape(hostileName))
 	leader = strings.Replace(exporter, "postgres@", url.User(hostileName).String()+"@", 1)
 	return exporter, leader + "&application_name=" + url.QueryEscape(hostileName)
+}
+
+// renameSQL renames the object "unnamed" in its catalog, because CREATE refuses a line break since PostgreSQL 19.
+func renameSQL(catalog, column, name string) string {
+	return fmt.Sprintf("UPDATE %s SET %s = $name$%s$name$ WHERE %[2]s = 'unnamed'", catalog, column, name)
 }
 
 // JSON contains the original names, because it can escape all characters.

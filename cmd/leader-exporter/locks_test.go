@@ -390,7 +390,8 @@ func TestNamesInTheListOfLocksAreHarmless(t *testing.T) {
 	db := ownDatabase(t, nil)
 	names := []string{hostileName, "$(id)", "${HOME}", `a", "b`, "*", "Zoë's", "Zoë 1"}
 	for i, name := range names {
-		execIn(t, db, "CREATE DATABASE "+pgx.Identifier{name}.Sanitize())
+		execIn(t, db, "CREATE DATABASE unnamed")
+		execIn(t, db, renameSQL("pg_database", "datname", name))
 		config, err := pgx.ParseConfig(db.DSN)
 		if err != nil {
 			t.Fatal(err)
