@@ -55,6 +55,21 @@ plugin-backend:
 	$(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -shuffle=on -count=1 $(PLUGIN_PACKAGES)
 	$(PLUGIN_ENV) CGO_ENABLED=1 $(GO) -C $(PLUGIN) test -race -vet=off -shuffle=on -count=1 $(PLUGIN_RACE)
 
+# The plugin is built as usual, because Grafana provides these packages when it loads the plugin. npm adds the newest
+# React that they accept. tsconfig.newest.json also names the folder.
+NEWEST_GRAFANA = $(CURDIR)/.cache/newest-grafana
+
+.PHONY: test-plugin-newest
+test-plugin-newest: ## Check the plugin's types, and test it in a browser, with Grafana's newest packages
+	@dev/tools/setup.sh go npm postgresql psql chromium
+	@$(MAKE) plugin-package
+	rm -rf "$(NEWEST_GRAFANA)" && mkdir -p "$(NEWEST_GRAFANA)" && cp $(PLUGIN)/.npmrc "$(NEWEST_GRAFANA)"
+	cd "$(NEWEST_GRAFANA)" && $(NPM) install --prefix=. --loglevel=error \
+		@grafana/data@latest @grafana/runtime@latest @grafana/ui@latest @types/react@latest && $(NPM) ls
+	cd $(PLUGIN) && node_modules/.bin/tsc -p tsconfig.newest.json
+	$(PLUGIN_ENV) GRAFANA_PACKAGES="$(NEWEST_GRAFANA)" $(GO) -C $(PLUGIN) test -vet=off -count=1 -v \
+		-run TestBuiltPluginWorksInABrowser ./pkg/plugin
+
 # Everything is built first. Otherwise, Grafana's rule would page for an exporter that is still being compiled.
 .PHONY: demo-grafana
 demo-grafana: ## Run the demo with Grafana, the dashboards and the plugin; needs Docker on Linux
