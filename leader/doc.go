@@ -69,6 +69,20 @@
 // primary, and store a higher one. Call [Elector.StepDown], so that the next leader gets the current time as its fence.
 // If the server's clock is behind the stored fence, first correct it or wait.
 //
+// # Hooks of the pool
+//
+// The elector calls the hooks in your pgxpool.Config with the values of the context that you passed to Run. Make each
+// hook return when its context is done, because the elector stops calling a hook while too many calls hang. Rule R36 in
+// docs/maintainers/rules.md has the limits.
+//
+//   - BeforeConnect is called for each new connection. If it fails or hangs, a standby can use only open connections,
+//     and a leader with an empty pool yields.
+//   - AfterConnect is called for each new connection that asks for the lock. After an error, the connection is not
+//     used. While a call hangs, the elector connects without the hook.
+//   - PrepareConn, BeforeAcquire, ShouldPing, AfterRelease and pool tracers are called when the elector borrows a
+//     connection. If one fails or hangs, the elector opens its own connection, and a leader may yield.
+//   - BeforeClose and query tracers are never called for the connection that holds the lock.
+//
 // # Yielding
 //
 // A leader yields if one of these faults has lasted for six checks:

@@ -53,5 +53,6 @@
 // function of a WhileLeader, which then logs one warning.
 //
 // Ready only reports passes that have ended. A pass that hangs logs one warning, and
-// plexsphere_background_loop_running stays 1.
+// plexsphere_background_loop_running stays 1. The warning comes when the pass has run for longer than both its Timeout
+// and its period. For this warning, a period counts as at least one minute and at most ten.
 package loop

@@ -35,8 +35,9 @@
 // A job that fails is retried without a limit. The backoff starts at one second and doubles, up to a minute or the
 // job's period if that is shorter. A replica never runs one job twice at once.
 //
-// To give up on a run, return nil. After a failed statement, however, the transaction of NewTx cannot commit, so the
-// job runs again. To undo your writes and still give up, do the work in a savepoint, with pgx.BeginFunc(ctx, tx, …).
+// To give up on a run, log the error and return nil. That counts as a success, so the transaction of NewTx commits what
+// you have written. After a failed statement, however, it cannot commit, so the job runs again. To undo your writes and
+// still give up, do the work in a savepoint, with pgx.BeginFunc(ctx, tx, …).
 //
 // If the leader stops or dies before a job's next due time has committed, the next leader repeats the run with the same
 // due time. By then, the transaction of NewTx was rolled back, whereas the work of New may have had its effect.
@@ -50,6 +51,7 @@
 // When a spec or a time zone changes, a run that was already due still happens. A daily, weekly or monthly job that
 // moves to another time runs only once in the current day, week or month. If it has not run yet and its new time has
 // passed, it runs at once. A spec that is rewritten for the same moments in another zone keeps its next due time.
+// If a daily job's next run falls on different dates in the old and the new zone, it moves to the nearest new time.
 //
 // Jobs are stored by election and name. If a due time passes during the rollout of a new name, or before its rollback,
 // the job can commit under both names. The new name does not catch up on a run that is overdue or failing under the old
