@@ -18,7 +18,9 @@ type incident struct {
 }
 
 // text returns the description. The incident's name is that of its deployment.
-func (i incident) text() string { return strings.Replace(i.description, "$name", "deployment "+i.name, 1) }
+func (i incident) text() string {
+	return strings.Replace(i.description, "$name", "deployment "+i.name, 1)
+}
 
 // lastSamples has the last values of a series, where "_" is a missing sample. All earlier values equal the first.
 type lastSamples struct{ metric, labels, values string }
@@ -61,6 +63,7 @@ func wrongLeaders() []incident {
 		{"the leader of another election", two, []lastSamples{a, b, claimOf("c", "1", `election="mail"`)}, both},
 		{"a second leader that was just deleted", two, []lastSamples{a, claimOf("b", "1 _")}, both},
 		{"a new pod that has just taken over", two, []lastSamples{a, claimOf("b", "1 _"), claimOf("c", "_ 1")}, both},
+		{"a replica that has just led again", two, []lastSamples{a, b, claimOf("c", "1 0 1")}, both},
 		{"a leader that two jobs scrape", two, []lastSamples{a, b, claimOf("b", "1", `job="pods"`)}, both},
 		{"two workers on one port", two, []lastSamples{claimOf("a", "2")}, several(2, "a with the value 2")},
 		{
@@ -73,7 +76,8 @@ func wrongLeaders() []incident {
 		{"a leader without the lock", phantom, []lastSamples{a, claimOf("b", "0"), free}, unheld + " Claiming to lead: a."},
 		{"its successor", phantom, []lastSamples{claimOf("a", "1 0"), claimOf("b", "0 1"), free}, unheld},
 		{
-			"its successor in a new pod", phantom, []lastSamples{claimOf("a", "1 _"), claimOf("b", "_ 1"), free},
+			"its successor in a new pod", phantom,
+			[]lastSamples{claimOf("a", "1 _"), claimOf("b", "_ 1"), free},
 			unheld + " Claiming to lead: a.",
 		},
 	}
