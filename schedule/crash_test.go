@@ -11,6 +11,8 @@ import (
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
+// These tests count interruptions. For what becomes of a dead leader's work, see TestLeaderDiesAfterTheWork.
+
 // S14: The wait after crashes grows to an hour, whatever the period. It counts from the stored attempt, and RunNow ends
 // it. An attempt from a clock that was ahead holds nothing back.
 func TestCrashWaitCountsFromTheStoredAttempt(t *testing.T) {

@@ -35,7 +35,7 @@ type Job struct {
 
 	// These fields live as long as the job, so they outlast a term but not the process. Only Run uses them.
 	table            dueTable
-	unrecorded       unrecordedWork
+	doneButDue       doneWork
 	publishedSuccess time.Time // the latest success that the metrics show
 	endedAttempt     attemptID // the last attempt that this replica has seen end, even if the record of that was lost
 	warnedAttempt    attemptID // the last interrupted attempt that the log has named
@@ -52,14 +52,14 @@ const (
 	kindOutside             // New and background's Cron work outside it, and the row is written afterwards.
 )
 
-// unrecordedWork is work of [New] that has succeeded, while the row still has its due time. It lets this process repeat
+// doneWork is work of [New] that has succeeded, while the row still has its due time. It lets this process repeat
 // only the write of the row. No other process knows of it.
-type unrecordedWork struct {
+type doneWork struct {
 	due   time.Time
 	began time.Time // by the database's clock
 }
 
-func (w unrecordedWork) isFor(due time.Time) bool { return w.due.Equal(due) }
+func (w doneWork) isFor(due time.Time) bool { return w.due.Equal(due) }
 
 // termMemory is what a job knows only within one term, because another leader may change the rows between two terms.
 type termMemory struct {

@@ -41,8 +41,8 @@ import (
 // has committed:
 //
 //   - If it has not, the row is still due. The next leader finds an attempt without an end, counts an interruption
-//     (crash.go), and calls the function again with the same due time. The first transaction of NewTx was rolled
-//     back, so its writes commit once. The first work of New has had its effect, so it happens twice.
+//     (crash.go), and calls the function again with the same due time. With NewTx, the dead leader's work was rolled
+//     back, so it commits once. With New, that work has had its effect, so it happens twice.
 //   - If it has, nothing runs again. The attempt has no end, but it is for an earlier due time and so counts as no
 //     interruption.
 //
@@ -228,8 +228,8 @@ func (j *Job) run(term context.Context, d dueRun) error {
 	j.thisTerm.awaited = time.Time{}
 
 	workBegan := d.now()
-	if j.unrecorded.isFor(d.row.due) {
-		workBegan = j.unrecorded.began
+	if j.doneButDue.isFor(d.row.due) {
+		workBegan = j.doneButDue.began
 	}
 	next := j.planAfterRun(d.row, workBegan)
 
@@ -252,7 +252,7 @@ func (j *Job) run(term context.Context, d dueRun) error {
 	return nil
 }
 
-// runInside writes the next row and calls the function of NewTx in one transaction, so both commit or neither does.
+// runInside calls the function of NewTx inside the transaction that writes the next row, so both commit or neither.
 func (j *Job) runInside(term context.Context, conns lender, r, next row) (pass.Outcome, error) {
 	var outcome pass.Outcome
 	err := j.writeAndWork(term, conns, r, next, func(tx pgx.Tx) (err error) {
@@ -277,12 +277,12 @@ func (j *Job) workAndCommit(ctx context.Context, tx pgx.Tx, due time.Time) error
 	return err
 }
 
-// runOutside calls the function of New, and then writes the next row. If only that write fails, the next attempt of
-// this process leaves the function out. Any other process calls it again.
+// runOutside calls the function of New outside any transaction, and then writes the next row. If only that write fails,
+// the next attempt of this process leaves the function out. Any other process calls it again.
 func (j *Job) runOutside(term context.Context, r, next row) (pass.Outcome, error) {
-	if !j.unrecorded.isFor(r.due) {
+	if !j.doneButDue.isFor(r.due) {
 		// Writing the row as it is proves that the replica still leads, that the time is still due, and that the role
-		// can record the result.
+		// can store the next due time.
 		if err := j.write(term, r, r); err != nil {
 			return pass.Failed, err
 		}
@@ -291,13 +291,13 @@ func (j *Job) runOutside(term context.Context, r, next row) (pass.Outcome, error
 		if err != nil {
 			return outcome, err
 		}
-		j.unrecorded = unrecordedWork{due: r.due, began: next.lastSuccess}
+		j.doneButDue = doneWork{due: r.due, began: next.lastSuccess}
 	}
 
 	if err := j.write(term, r, next); err != nil {
 		return pass.Failed, err
 	}
 
-	j.unrecorded = unrecordedWork{}
+	j.doneButDue = doneWork{}
 	return pass.Succeeded, nil
 }

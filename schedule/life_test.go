@@ -40,13 +40,13 @@ func (statementHook) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEnd
 func TestLeaderDiesAfterTheWork(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		isTx, hasCommitted bool
-		calls, effects     int32
+		isTx, diesAfterCommit bool
+		calls, effects        int32
 	}{
 		"NewTx, before the next due time commits": {isTx: true, calls: 2, effects: 1},
-		"NewTx, after the next due time commits":  {isTx: true, hasCommitted: true, calls: 1, effects: 1},
+		"NewTx, after the next due time commits":  {isTx: true, diesAfterCommit: true, calls: 1, effects: 1},
 		"New, before the next due time commits":   {calls: 2, effects: 2},
-		"New, after the next due time commits":    {hasCommitted: true, calls: 1, effects: 1},
+		"New, after the next due time commits":    {diesAfterCommit: true, calls: 1, effects: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -71,14 +71,15 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 				})
 			}
 
-			// For the server, a replica has died when its sessions have ended and it opens no more.
+			// The leader dies when the function returns or, if the next due time is to commit first, just before the
+			// statement that ends the attempt. For the server, its sessions end, and it opens no more.
 			network, through := proxyTo(t, db)
 			var isDead atomic.Bool
 			die := sync.OnceFunc(func() { network.Isolate(); isDead.Store(true) })
-			const endOfAttempt = "failures = 0" // a part of succeedSQL
+			const endOfAttempt = "failures = 0" // a part of succeedSQL in result.go
 			beforeTheEnd := func(c *pgxpool.Config) { c.ConnConfig.Tracer = statementHook{endOfAttempt, die} }
 			old := start(db.Pool(t, through, beforeTheEnd), func() {
-				if !test.hasCommitted {
+				if !test.diesAfterCommit {
 					die()
 				}
 			})
@@ -91,7 +92,10 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 			})
 
 			await(t, db, fmt.Sprintf("SELECT count(*) = %d AND count(DISTINCT due) = 1 FROM runs", test.effects))
-			await(t, db, fmt.Sprintf("SELECT (ended IS NULL) = %t FROM plexsphere_schedule_attempts", test.hasCommitted))
+
+			// A repeated run ends the attempt. Without one, it stays open.
+			isOpen := test.diesAfterCommit
+			await(t, db, fmt.Sprintf("SELECT (ended IS NULL) = %t FROM plexsphere_schedule_attempts", isOpen))
 			if got := calls.Load(); got != test.calls {
 				t.Errorf("%d calls, want %d", got, test.calls)
 			}
@@ -99,8 +103,8 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 	}
 }
 
-// S2: Work outside the database runs again with the same key if its record is lost with the process. A process that
-// knows of the success repeats only the record.
+// S2: Work outside the database runs again with the same due time if its process ends before it has stored the next
+// one. A process that knows of the success repeats only that write.
 func TestWorkOutsideRunsAtLeastOnce(t *testing.T) {
 	t.Parallel()
 	db := database(t)
