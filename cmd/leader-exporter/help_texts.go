@@ -132,7 +132,7 @@ notices a change within 10 seconds.`
 	jobsListDetails = `Jobs with problems come first. A failing job does not change the exit code.`
 	jobsRunDetails  = `The command does not wait for the run, or change the regular schedule.`
 	jobsSkipDetails = `The job runs again at its next scheduled time. If the job always starts before
-you can skip it, pause it first.`
+you can skip it, pause it first, and resume it afterwards.`
 	jobsPauseDetails = `A run that has started continues. A job that becomes due during the pause runs
 once afterwards.`
 	jobsResumeDetails = `If the job became due during the pause, it runs once.`
