@@ -29,8 +29,8 @@ func recordAPI(t *testing.T, folder, importPath, file string) {
 	write(t, file, content.String())
 }
 
-// recordedAPI returns the folder of the newest release. Only that one has a record of the Go API, which covers the older
-// releases: it was made after the comparison with its predecessor had passed.
+// recordedAPI returns the folder of the newest release. Only that one has a record of the Go API, which covers the
+// older releases: it was made after the comparison with its predecessor had passed.
 func recordedAPI(t *testing.T) (release string) {
 	t.Helper()
 	records := glob(t, "testdata/releases/*/main.api")

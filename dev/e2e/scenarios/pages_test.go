@@ -105,8 +105,8 @@ func (b *testbed) awaitUpdate(t *testing.T, deployment, alert, status string) (a
 func (b *testbed) requireDescriptions(t *testing.T, sc scenario) {
 	t.Helper()
 	for _, want := range sc.alerts {
-		if strings.Contains(want.description, "$claims") {
-			want.description = strings.Replace(want.description, "$claims", b.deployments[sc.name].claims(t), 1)
+		if before, after, found := strings.Cut(want.description, "$claims"); found {
+			want.description = before + b.deployments[sc.name].claims(t) + after
 		}
 
 		first := b.updatesOf(sc.name, want.alert)[0].Annotations["description"]
