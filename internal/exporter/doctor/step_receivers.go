@@ -62,7 +62,7 @@ func checkFailing(f *facts, receiver string, refused []string, page pages) []fin
 	text := "Notifications to the receiver %s are failing. Read the cause in Alertmanager's log, and correct the " +
 		"receiver's address, key or template."
 	if slices.Equal(refused, []string{testAlert}) {
-		text += " Only the test alert is refused, so its made-up deployment may be the cause."
+		text += " Only the test alert shows this. If the receiver checks labels, the made-up deployment may be the cause."
 	}
 
 	if f.routing.unreadPeers > 0 { // one of them may deliver
