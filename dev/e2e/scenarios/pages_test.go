@@ -129,7 +129,7 @@ func (b *testbed) requireDescriptions(t *testing.T, sc scenario) {
 	}
 }
 
-// claims asks the replicas themselves who leads, and lists their addresses.
+// claims asks the replicas themselves who leads, and lists them as an alert does.
 func (d *testDeployment) claims(t *testing.T) string {
 	t.Helper()
 	var leading []string
@@ -137,7 +137,7 @@ func (d *testDeployment) claims(t *testing.T) string {
 		d.await(t, r.Name+" answers", func() (bool, string) {
 			metrics, err := stack.Fetch(t.Context(), r.Address, "/metrics")
 			if strings.Contains(metrics, "\nplexsphere_background_leader 1\n") {
-				leading = append(leading, r.Address)
+				leading = append(leading, r.Address+" (pod "+r.Name+")")
 			}
 			return err == nil, fmt.Sprint(err)
 		})
