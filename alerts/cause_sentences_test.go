@@ -35,7 +35,8 @@ func (s lastSamples) all() []string {
 }
 
 func claimOf(instance, values string, labels ...string) lastSamples {
-	return lastSamples{"plexsphere_background_leader", strings.Join(append(labels, `instance="`+instance+`"`), ","), values}
+	labels = append(labels, `instance="`+instance+`"`)
+	return lastSamples{"plexsphere_background_leader", strings.Join(labels, ","), values}
 }
 
 func lockMetric(metric, values string, labels ...string) lastSamples {
