@@ -13,8 +13,8 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// Each runbook that asks a database also says how to do that in Kubernetes. What follows "kubectl exec" runs here with
-// the files and the environment of the chart's container.
+// Each runbook that asks a database also says how to do that in Kubernetes, or links to the page that does. What
+// follows "kubectl exec" runs here with the files and the environment of the chart's container.
 func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 	t.Parallel()
 	program, watched, other := buildExporter(t), pgtest.Database(t), pgtest.Database(t)
@@ -35,27 +35,30 @@ func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 	inPod := regexp.MustCompile(`(echo .*\|\s+)?kubectl -n YOUR-EXPORTER-NAMESPACE exec (?:-i )?` +
 		`deploy/leader-exporter -- (?:\\\n +)?` + "/usr/bin/leader-exporter( [^`\n]+)")
 	page, _ := manual.Page(t, "check --config.file=/dev/stdin")
-	for _, file := range append(files, filepath.Join(manual.Root(t), page)) {
+	root, link := manual.Root(t), filepath.Base(page)+"#ask-a-database-from-the-pod"
+	for _, file := range append(files, filepath.Join(root, page), filepath.Join(root, "docs/troubleshooting.md")) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		found := inPod.FindStringSubmatch(string(text))
 		if found == nil {
-			if strings.Contains(string(text), "LEADER_EXPORTER_DSN=") {
+			if strings.Contains(string(text), "LEADER_EXPORTER_DSN=") && !strings.Contains(string(text), link) {
 				t.Errorf("%s has no command for Kubernetes", file)
 			}
 			continue
 		}
-		want := "in-watched"
-		if found[1] != "" {
-			want = "in-other"
+		want, variants := "in-watched", []string{found[2]}
+		if found[1] != "" { // The page says to write locks instead of check, and the runbooks rely on that.
+			want, variants = "in-other", append(variants, strings.Replace(found[2], "check", "locks", 1))
 		}
-		script := strings.ReplaceAll(found[1], "YOUR-CONNECTION-STRING", other.DSN) + program + found[2]
-		command := exec.CommandContext(t.Context(), "sh", "-c", script)
-		command.Env = c.command(t, program).Env
-		if out, err := command.CombinedOutput(); !strings.Contains(string(out), want) {
-			t.Errorf("%s: %s does not name %s: %v\n%s", file, found[0], want, err, out)
+		for _, arguments := range variants {
+			script := strings.ReplaceAll(found[1], "YOUR-CONNECTION-STRING", other.DSN) + program + arguments
+			command := exec.CommandContext(t.Context(), "sh", "-c", script)
+			command.Env = c.command(t, program).Env
+			if out, err := command.CombinedOutput(); !strings.Contains(string(out), want) {
+				t.Errorf("%s: %s does not name %s: %v\n%s", file, script, want, err, out)
+			}
 		}
 	}
 }
