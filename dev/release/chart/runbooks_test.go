@@ -36,7 +36,7 @@ func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 		`deploy/leader-exporter -- (?:\\\n +)?` + "/usr/bin/leader-exporter( [^`\n]+)")
 	page, _ := manual.Page(t, "check --config.file=/dev/stdin")
 	root, link := manual.Root(t), filepath.Base(page)+"#ask-a-database-from-the-pod"
-	for _, file := range append(files, filepath.Join(root, page), filepath.Join(root, "docs/troubleshooting.md")) {
+	for _, file := range append(files, filepath.Join(root, page), filepath.Join(root, "docs", "troubleshooting.md")) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
