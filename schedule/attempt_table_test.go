@@ -25,7 +25,7 @@ func TestJobsDoWithoutTheSecondTable(t *testing.T) {
 		GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO %[1]s`, role))
 	pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = role })
 	r := newReplicaWith(t, leader.Config{Pool: pool}, pool, "@every 50ms")
-	r.start(t, r.job(t, "a", record), r.job(t, "b", record))
+	r.start(t, r.job(t, "a", insertRun), r.job(t, "b", insertRun))
 	await(t, db, "SELECT count(*) > 10 FROM runs")
 	warnings := r.logs.With("WARN background jobs cannot be paused")
 	if len(warnings) != 1 || !strings.Contains(warnings[0], "schedule.AttemptsSQL") {
@@ -50,7 +50,7 @@ func TestPauseHoldsWhileAttemptsCannotBeRecorded(t *testing.T) {
 		INSERT INTO plexsphere_schedule_attempts (election, name, paused_until)
 		SELECT election, name, now() + interval '1h' FROM plexsphere_schedule`)
 	r := newReplica(t, db.Pool(t), "", "@every 50ms")
-	r.start(t, r.job(t, "other", record))
+	r.start(t, r.job(t, "other", insertRun))
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 	paused := r.job(t, "paused", func(context.Context, time.Time) error { t.Error("the paused job runs"); return nil })
 	go func() { _ = paused.Run(t.Context()) }()
@@ -74,9 +74,9 @@ func TestSearchForTheSecondTableBlocksNoConnection(t *testing.T) {
 		}}
 	})
 	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), CheckInterval: time.Minute}, pool, "@yearly")
-	waiting := r.job(t, "waits", record)
+	waiting := r.job(t, "waits", insertRun)
 	r.Spec = "@every 100ms"
-	r.start(t, waiting, r.job(t, "runs", record))
+	r.start(t, waiting, r.job(t, "runs", insertRun))
 	r.awaitThat(t, "the job that watches waits for a connection", isInjected.Load)
 	execute(t, db, "DELETE FROM runs")
 	await(t, db, "SELECT count(*) > 3 FROM runs")

@@ -75,13 +75,13 @@ type Config struct {
 //
 // NewTx does not use the database. It returns an error if the Config is invalid or the Registerer refuses a metric.
 func NewTx(cfg Config, work func(ctx context.Context, tx pgx.Tx, due time.Time) error) (*Job, error) {
-	return newJob(&Job{config: cfg, kind: kindInside, inside: work})
+	return newJob(&Job{config: cfg, kind: kindInTx, workInTx: work})
 }
 
 // New is [NewTx] for work outside the database, such as a call to another service. work runs at least once: it can run
 // again with the same due after it has succeeded. So use due as an idempotency key.
 func New(cfg Config, work func(ctx context.Context, due time.Time) error) (*Job, error) {
-	return newJob(&Job{config: cfg, kind: kindOutside, outside: work})
+	return newJob(&Job{config: cfg, kind: kindOutsideTx, workOutsideTx: work})
 }
 
 // newJob completes a job that has only its Config and its function.
@@ -142,7 +142,7 @@ func (j *Job) validate() error {
 	require(c.Pool != nil, "Config.Pool is nil")
 	require(!pass.IsNil(c.Leader), "Config.Leader is nil")
 	require(c.Timeout >= 0, "Config.Timeout is negative")
-	require(j.inside != nil || j.outside != nil, "the function is nil")
+	require(j.workInTx != nil || j.workOutsideTx != nil, "the function is nil")
 	return errors.Join(problems...)
 }
 

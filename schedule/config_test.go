@@ -22,7 +22,7 @@ func TestAmbiguousSpecIsLogged(t *testing.T) {
 		"0 9 1-31 * 1/2": "", "0 0 */2 * *": "", "0 0 1 * MON": "", "0 0 * * 7": "", "@weekly": "", "@every 1h": "",
 	} {
 		r := newReplica(t, pool, "", spec)
-		r.job(t, "invoices", record)
+		r.job(t, "invoices", insertRun)
 		got := r.logs.With("WARN background job has an ambiguous spec loop=invoices spec=" + spec)
 		if len(got) != min(len(want), 1) || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%q: %q, want %q", spec, r.logs.With(""), want)
@@ -45,7 +45,7 @@ func TestStoredDueTimeOfTheEarlierMeaningRuns(t *testing.T) {
 	db, spec := database(t), "0 9 * * 1/2"
 	addDue(t, db, spec, "invoices")
 	execute(t, db, "UPDATE plexsphere_schedule SET next_due = '2026-01-04 09:00Z', last_due = '2026-01-02 09:00Z'")
-	newReplica(t, db.Pool(t), "", spec).run(t, record)
+	newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
 	await(t, db, `SELECT due = '2026-01-04 09:00Z' AND next_due > now()
 		AND extract(dow FROM next_due AT TIME ZONE 'UTC') IN (1, 3, 5) FROM runs, plexsphere_schedule`)
 }
@@ -64,7 +64,7 @@ func TestNewNamesWhatIsWrong(t *testing.T) {
 
 func TestJobRefusesANilElector(t *testing.T) {
 	config := schedule.Config{Name: "a", Spec: "@daily", Pool: new(pgxpool.Pool), Leader: (*leadertest.Elector)(nil)}
-	if _, err := schedule.NewTx(config, record); !strings.Contains(fmt.Sprint(err), "Config.Leader is nil") {
+	if _, err := schedule.NewTx(config, insertRun); !strings.Contains(fmt.Sprint(err), "Config.Leader is nil") {
 		t.Errorf("NewTx = %v", err)
 	}
 }

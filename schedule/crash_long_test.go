@@ -35,7 +35,7 @@ func runCrashingReplica(t *testing.T, dsn string) {
 		return nil
 	}), r.job(t, "healthy", func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 		time.Sleep(100 * time.Millisecond)
-		return record(ctx, tx, due)
+		return insertRun(ctx, tx, due)
 	}))
 	_, _ = io.Copy(io.Discard, os.Stdin) // ends with the test's process
 }

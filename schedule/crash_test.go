@@ -26,7 +26,7 @@ func TestCrashWaitCountsFromTheStoredAttempt(t *testing.T) {
 	pool := db.Pool(t)
 	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: 2 * time.Second}, pool, "@every 1s")
 	var calls atomic.Int32
-	r.start(t, r.job(t, "served", record), r.job(t, "ahead", record),
+	r.start(t, r.job(t, "served", insertRun), r.job(t, "ahead", insertRun),
 		r.job(t, "waits", func(context.Context, time.Time) error { calls.Add(1); return nil }))
 	await(t, db, "SELECT count(last_due) = 2 FROM plexsphere_schedule WHERE name <> 'waits'")
 	r.awaitLog(t, "loop=waits times=1000001")

@@ -39,7 +39,7 @@ func runReplica(t *testing.T, dsn string) {
 	r.Leader = r.elector
 	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 		defer time.Sleep(10 * time.Millisecond)
-		return record(ctx, tx, due)
+		return insertRun(ctx, tx, due)
 	})
 	_, _ = io.Copy(io.Discard, os.Stdin) // ends with the test's process
 }

@@ -51,7 +51,7 @@ func TestNewJobRunsForTheFirstDueTimeAfterItsCreation(t *testing.T) {
 			db := database(t)
 			shiftClock(t, db, shift)
 			r, elector := newStandby(t, db, db.Pool(t), "@every 100ms")
-			r.run(t, record)
+			r.run(t, insertRun)
 			created := time.Now()
 			led := awaitTime(t, db, created.Add(4*time.Second))
 			await(t, db, "SELECT to_regclass('plexsphere_schedule') IS NULL")
@@ -68,7 +68,7 @@ func TestFirstDueTimeWaitsForTheGrant(t *testing.T) {
 	db := database(t)
 	execute(t, db, schedule.TableSQL+"; CREATE USER "+db.Name)
 	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 100ms")
-	r.run(t, record).awaitLog(t, "the role needs GRANT")
+	r.run(t, insertRun).awaitLog(t, "the role needs GRANT")
 	granted := awaitTime(t, db, time.Now().Add(200*time.Millisecond))
 	execute(t, db, "GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO "+db.Name)
 	await(t, db, "SELECT min(due) < "+granted+" FROM runs")
@@ -86,11 +86,11 @@ func TestVanishedRowRepeatsNoRun(t *testing.T) {
 			db, spec := database(t), "@every 100ms"
 			pool := db.Pool(t)
 			standby, second := newStandby(t, db, pool, spec)
-			standby.run(t, record)
+			standby.run(t, insertRun)
 			standby.awaitThat(t, "a search", func() bool { return pool.Stat().AcquireCount() > 0 })
 			former, first := newStandby(t, db, db.Pool(t), spec)
 			first.Lead()
-			former.run(t, record)
+			former.run(t, insertRun)
 			await(t, db, "SELECT count(*) > 2 FROM runs")
 			searches := pool.Stat().AcquireCount()
 			standby.awaitThat(t, "the end of the searches", func() bool {
@@ -117,7 +117,7 @@ func TestJobIsOverdueAfterTheClockStepsBack(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	shiftClock(t, db, "1 year")
-	r := newReplica(t, db.Pool(t), "", "@every 100ms").run(t, record)
+	r := newReplica(t, db.Pool(t), "", "@every 100ms").run(t, insertRun)
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 	shiftClock(t, db, "0")
 	const warning = "waits longer than its spec allows"
@@ -138,7 +138,7 @@ func TestSpecIsCorrectedBeforeTheFirstRun(t *testing.T) {
 	db := database(t)
 	for _, hours := range []int{2, 22, 3, 12, 21} {
 		due := time.Now().UTC().Truncate(time.Hour).Add(time.Duration(hours) * time.Hour)
-		r := newReplica(t, db.Pool(t), "", fmt.Sprintf("0 %d * * *", due.Hour())).run(t, record)
+		r := newReplica(t, db.Pool(t), "", fmt.Sprintf("0 %d * * *", due.Hour())).run(t, insertRun)
 		r.awaitIdle(t, db)
 		await(t, db, fmt.Sprint("SELECT last_due IS NULL AND next_due = to_timestamp(", due.Unix(),
 			") FROM plexsphere_schedule"))
@@ -150,7 +150,7 @@ func TestSpecIsCorrectedBeforeTheFirstRun(t *testing.T) {
 func TestVanishedRowKeepsTheDueTimeThatWasAwaited(t *testing.T) {
 	t.Parallel()
 	db := database(t)
-	newReplica(t, db.Pool(t), "", "@every 2s").run(t, record)
+	newReplica(t, db.Pool(t), "", "@every 2s").run(t, insertRun)
 	await(t, db, "SELECT last_due IS NOT NULL AND next_due - now() BETWEEN '500 ms' AND '1 s' FROM plexsphere_schedule")
 	execute(t, db, "CREATE TABLE gone AS WITH gone AS (DELETE FROM plexsphere_schedule RETURNING next_due) TABLE gone")
 	await(t, db, "SELECT count(*) = 1 FROM runs JOIN gone ON due = next_due")
@@ -162,7 +162,7 @@ func TestSmallClockStepDelaysAJobBriefly(t *testing.T) {
 	db := database(t)
 	addDue(t, db, "@every 100ms", "invoices")
 	execute(t, db, "UPDATE plexsphere_schedule SET next_due = date_trunc('second', now()) + interval '3s'")
-	newReplica(t, db.Pool(t), "", "@every 100ms").run(t, record)
+	newReplica(t, db.Pool(t), "", "@every 100ms").run(t, insertRun)
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 }
 
@@ -176,7 +176,7 @@ func TestRowOfAnotherElectionDoesNotCount(t *testing.T) {
 	old.awaitLog(t, "lock acquired")
 	pool := db.Pool(t)
 	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), Election: "billing", CheckInterval: time.Second}, pool, spec)
-	r.run(t, record).awaitThat(t, "a search", func() bool { return pool.Stat().AcquireCount() > 0 })
+	r.run(t, insertRun).awaitThat(t, "a search", func() bool { return pool.Stat().AcquireCount() > 0 })
 	led := awaitTime(t, db, time.Now().Add(300*time.Millisecond))
 	old.stop()
 	await(t, db, "SELECT min(due) < "+led+" FROM runs")
@@ -193,7 +193,7 @@ func TestStandbyPublishesTheFirstDueTimeUntilItSeesTheRow(t *testing.T) {
 	workers := []*replica{newReplica(t, db.Pool(t), "", spec), newReplica(t, db.Pool(t), "", spec)}
 	var firstDue float64
 	for _, r := range workers {
-		firstDue = r.run(t, record).metric(gauge, "invoices")
+		firstDue = r.run(t, insertRun).metric(gauge, "invoices")
 		if due := r.metric("due_timestamp_seconds", "invoices"); firstDue < 0 || due != -1 {
 			t.Fatalf("a standby says that the job is first due at %f, and due at %f", firstDue, due)
 		}
@@ -210,7 +210,7 @@ func TestLeaderPublishesNoFirstDueTime(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	r, elector := newStandby(t, db, db.Pool(t), farDaily())
-	r.job(t, "invoices", record)
+	r.job(t, "invoices", insertRun)
 	elector.Lead()
 	if first := r.metric("first_due_timestamp_seconds", "invoices"); first != -1 {
 		t.Errorf("first due at %f", first)

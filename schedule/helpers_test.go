@@ -26,7 +26,7 @@ const maxWait = 30 * time.Second
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
-// database has a table in which jobs record their runs.
+// database has a table into which jobs insert their runs.
 func database(t *testing.T) *pgtest.DB {
 	t.Helper()
 	db := pgtest.Database(t)
@@ -61,7 +61,8 @@ func awaitAccount(t *testing.T, db *pgtest.DB, period string) {
 		AND min(due) + (count(*) + min(missed)) * interval '`+period+`' = min(next_due) FROM runs, plexsphere_schedule`)
 }
 
-func record(ctx context.Context, tx pgx.Tx, due time.Time) error {
+// insertRun is the work of most jobs in these tests.
+func insertRun(ctx context.Context, tx pgx.Tx, due time.Time) error {
 	_, err := tx.Exec(ctx, "INSERT INTO runs VALUES ($1)", due)
 	return err
 }

@@ -20,13 +20,13 @@ import (
 // fails is no reason to send its replica no requests.
 type Job struct {
 	// These fields never change after the constructor has returned.
-	config   Config
-	calendar calendar.Calendar
-	runner   pass.Runner
-	created  time.Time
-	kind     kind
-	inside   func(context.Context, pgx.Tx, time.Time) error // the function of NewTx
-	outside  func(context.Context, time.Time) error         // the function of New
+	config        Config
+	calendar      calendar.Calendar
+	runner        pass.Runner
+	created       time.Time
+	kind          kind
+	workInTx      func(context.Context, pgx.Tx, time.Time) error // the function of NewTx
+	workOutsideTx func(context.Context, time.Time) error         // the function of New
 
 	// These fields live as long as the job, and several goroutines use them.
 	isActive     atomic.Bool               // Run was called and has not returned.
@@ -48,8 +48,8 @@ type Job struct {
 type kind int
 
 const (
-	kindInside  kind = iota // NewTx and background's CronTx work inside the transaction that writes the row.
-	kindOutside             // New and background's Cron work outside it, and the row is written afterwards.
+	kindInTx      kind = iota // NewTx and background's CronTx work inside the transaction that writes the row.
+	kindOutsideTx             // New and background's Cron work outside it, and the row is written afterwards.
 )
 
 // doneWork is work of [New] that has succeeded, while the row still has its due time. It lets this process repeat

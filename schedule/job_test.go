@@ -32,7 +32,7 @@ func TestDeploymentsNeitherSkipNorRepeatARun(t *testing.T) {
 		r := newReplica(t, pool, "", "@every "+day.String())
 		r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 			runs.Add(1)
-			return record(ctx, tx, due)
+			return insertRun(ctx, tx, due)
 		})
 		r.awaitLog(t, "lock acquired")
 		time.Sleep(day / 2)
@@ -53,21 +53,21 @@ func TestOneRunMakesUpForDowntime(t *testing.T) {
 	}
 	execute(t, db, string(stored)+`UPDATE plexsphere_schedule SET spec = '`+spec+`',
 		next_due = date_bin('24h', now(), '2020-01-01 `+strings.Fields(spec)[1]+`:00Z') - interval '48h'`)
-	first := newReplica(t, db.Pool(t), "", spec).run(t, record)
+	first := newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
 	first.awaitLog(t, "missed=2")
 	first.stop()
 	missed, due := first.metric("missed_total", "invoices"), first.metric("due_timestamp_seconds", "invoices")
 	if missed != 2 || due != -1 {
 		t.Errorf("missed %v, want 2; due %v, want none without a term", missed, due)
 	}
-	second := newReplica(t, db.Pool(t), "", spec).run(t, record)
+	second := newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
 	pgtest.Eventually(t, maxWait, "the last success", func() (bool, string) {
 		return second.metric("last_success_timestamp_seconds", "invoices") > float64(time.Now().Unix()-600), ""
 	})
 	second.stop()
 	awaitAccount(t, db, "24h")
 	execute(t, db, manual.Block(t, "sql", "SET next_due = least(next_due, now())"))
-	newReplica(t, db.Pool(t), "", spec).run(t, record)
+	newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
 	await(t, db, "SELECT count(*) = 2 AND min(next_due) = min(due) + interval '72h' FROM runs, plexsphere_schedule")
 }
 
@@ -76,7 +76,7 @@ func TestChangedSpecTakesEffect(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	for _, spec := range []string{farDaily(), "@every 20ms", "@yearly"} {
-		r := newReplica(t, db.Pool(t), "", spec).run(t, record)
+		r := newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
 		if spec == "@every 20ms" {
 			await(t, db, "SELECT count(*) > 2 FROM runs")
 		} else {
@@ -94,10 +94,10 @@ func TestElectionsDoNotShareRows(t *testing.T) {
 	db := database(t)
 	var r *replica
 	for _, election := range []string{"", "billing", "shop"} {
-		r = newReplica(t, db.Pool(t), election, "@every 50ms").run(t, record)
+		r = newReplica(t, db.Pool(t), election, "@every 50ms").run(t, insertRun)
 	}
 	await(t, db, "SELECT true FROM runs GROUP BY due HAVING count(*) = 3")
-	twin, err := schedule.NewTx(r.Config, record)
+	twin, err := schedule.NewTx(r.Config, insertRun)
 	if err != nil || !strings.Contains(fmt.Sprint(twin.Run(t.Context())), "the same name") {
 		t.Errorf("a second job with the name runs; %v", err)
 	}
@@ -111,7 +111,7 @@ func TestDrainLetsARunFinish(t *testing.T) {
 	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 		r.signal()
 		_, err := tx.Exec(ctx, "SELECT pg_sleep(0.1)")
-		return errors.Join(err, record(ctx, tx, due))
+		return errors.Join(err, insertRun(ctx, tx, due))
 	})
 	r.awaitLog(t, "lock released")
 	await(t, db, "SELECT count(*) = 1 FROM runs")
@@ -124,7 +124,7 @@ func TestBackoff(t *testing.T) {
 		server.Stop()
 		r := newReplica(t, server.Client("a").Pool(t), "", "@daily")
 		r.Leader = fake
-		r.run(t, record)
+		r.run(t, insertRun)
 		time.Sleep(3 * time.Minute)
 		for _, step := range []struct {
 			after    time.Duration
@@ -164,7 +164,7 @@ func TestDueTimeBeyondTheSpecIsReported(t *testing.T) {
 	db := database(t)
 	execute(t, db, schedule.TableSQL+`;
 		INSERT INTO plexsphere_schedule VALUES ('1886156915/1', 'invoices', '@every 1s', 'UTC', now() + '1 year')`)
-	r := newReplica(t, db.Pool(t), "", "@every 1s").run(t, record)
+	r := newReplica(t, db.Pool(t), "", "@every 1s").run(t, insertRun)
 	r.awaitLog(t, "WARN background job waits longer than its spec allows")
 	if due := r.metric("due_timestamp_seconds", "invoices"); due > float64(time.Now().Unix()+1) {
 		t.Errorf("due at %f", due)
@@ -188,7 +188,7 @@ func TestJobIsDueUntilItHasAUsableRow(t *testing.T) {
 			t.Parallel()
 			db := database(t)
 			execute(t, db, "REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE USER "+db.Name+"; "+test.fault)
-			r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", spec).run(t, record)
+			r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", spec).run(t, insertRun)
 			dueIn := func() float64 { return r.metric("due_timestamp_seconds", "invoices") - float64(time.Now().Unix()) }
 			r.awaitLog(t, test.log)
 			if seconds := dueIn(); seconds > 1 || seconds < -3600 {
@@ -210,7 +210,7 @@ func TestFailuresEndWhenTheRowSaysThatNothingIsDue(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	execute(t, db, schedule.TableSQL+"; ALTER TABLE plexsphere_schedule ADD CONSTRAINT broken CHECK (false)")
-	r := newReplica(t, db.Pool(t), "", farDaily()).run(t, record)
+	r := newReplica(t, db.Pool(t), "", farDaily()).run(t, insertRun)
 	failures := func() float64 { return r.metric("consecutive_failures", "invoices") }
 	pgtest.Eventually(t, maxWait, "a failure", func() (bool, string) { return failures() > 0, "" })
 	execute(t, db, "ALTER TABLE plexsphere_schedule DROP CONSTRAINT broken")

@@ -236,10 +236,10 @@ func (j *Job) run(term context.Context, d dueRun) error {
 	var outcome pass.Outcome
 	var err error
 	switch j.kind {
-	case kindInside:
-		outcome, err = j.runInside(term, d.conns, d.row, next)
-	case kindOutside:
-		outcome, err = j.runOutside(term, d.row, next)
+	case kindInTx:
+		outcome, err = j.runInTx(term, d.conns, d.row, next)
+	case kindOutsideTx:
+		outcome, err = j.runOutsideTx(term, d.row, next)
 	}
 
 	err = j.withRepair(term, err)
@@ -252,8 +252,8 @@ func (j *Job) run(term context.Context, d dueRun) error {
 	return nil
 }
 
-// runInside calls the function of NewTx inside the transaction that writes the next row, so both commit or neither.
-func (j *Job) runInside(term context.Context, conns lender, r, next row) (pass.Outcome, error) {
+// runInTx calls the function of NewTx inside the transaction that writes the next row, so both commit or neither.
+func (j *Job) runInTx(term context.Context, conns lender, r, next row) (pass.Outcome, error) {
 	var outcome pass.Outcome
 	err := j.writeAndWork(term, conns, r, next, func(tx pgx.Tx) (err error) {
 		outcome, err = j.runner.Call(term, func(ctx context.Context) error {
@@ -266,7 +266,7 @@ func (j *Job) runInside(term context.Context, conns lender, r, next row) (pass.O
 
 // workAndCommit commits with the context of the function, so that the Timeout covers deferred constraints.
 func (j *Job) workAndCommit(ctx context.Context, tx pgx.Tx, due time.Time) error {
-	if err := j.inside(ctx, tx, due); err != nil {
+	if err := j.workInTx(ctx, tx, due); err != nil {
 		return err
 	}
 
@@ -277,9 +277,9 @@ func (j *Job) workAndCommit(ctx context.Context, tx pgx.Tx, due time.Time) error
 	return err
 }
 
-// runOutside calls the function of New outside any transaction, and then writes the next row. If only that write fails,
-// the next attempt of this process leaves the function out. Any other process calls it again.
-func (j *Job) runOutside(term context.Context, r, next row) (pass.Outcome, error) {
+// runOutsideTx calls the function of New outside any transaction, and then writes the next row. If only that write
+// fails, the next attempt of this process leaves the function out. Any other process calls it again.
+func (j *Job) runOutsideTx(term context.Context, r, next row) (pass.Outcome, error) {
 	if !j.doneButDue.isFor(r.due) {
 		// Writing the row as it is proves that the replica still leads, that the time is still due, and that the role
 		// can store the next due time.
@@ -287,7 +287,9 @@ func (j *Job) runOutside(term context.Context, r, next row) (pass.Outcome, error
 			return pass.Failed, err
 		}
 
-		outcome, err := j.runner.Call(term, func(ctx context.Context) error { return j.outside(ctx, next.lastDue) })
+		outcome, err := j.runner.Call(term, func(ctx context.Context) error {
+			return j.workOutsideTx(ctx, next.lastDue)
+		})
 		if err != nil {
 			return outcome, err
 		}

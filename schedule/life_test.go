@@ -60,7 +60,7 @@ func TestLeaderDiesAfterTheWork(t *testing.T) {
 					return r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 						defer afterWork()
 						calls.Add(1)
-						return record(ctx, tx, due)
+						return insertRun(ctx, tx, due)
 					})
 				}
 				return r.run(t, func(ctx context.Context, due time.Time) error {
@@ -133,7 +133,7 @@ func TestFailedRunIsRetried(t *testing.T) {
 	r.Timeout = 2 * time.Second
 	var dues []time.Time
 	r.run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-		err := record(ctx, tx, due)
+		err := insertRun(ctx, tx, due)
 		if got := r.metric("due_timestamp_seconds", "invoices"); got != float64(due.UnixMicro())/1e6 {
 			t.Errorf("the metric is %v, want %v", got, due)
 		}

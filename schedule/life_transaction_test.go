@@ -28,7 +28,7 @@ func TestJobThatCommitsRunsOnce(t *testing.T) {
 	} {
 		db := database(t)
 		r := newReplica(t, db.Pool(t), "", "@every 100ms").run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-			if err := record(ctx, tx, due); err != nil {
+			if err := insertRun(ctx, tx, due); err != nil {
 				return err
 			}
 			return end(ctx, tx)
@@ -74,7 +74,7 @@ func TestJobSurvivesALostConnectionToAPooler(t *testing.T) {
 			proxy.Cut()
 			pooled.Reset()
 		}
-		return record(ctx, tx, due)
+		return insertRun(ctx, tx, due)
 	})
 	await(t, db, "SELECT count(*) >= 2 FROM runs")
 }

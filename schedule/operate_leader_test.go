@@ -25,7 +25,7 @@ func TestCommandsReachTheLeader(t *testing.T) {
 	start := func() *replica {
 		return newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "@yearly").run(t,
 			func(ctx context.Context, tx pgx.Tx, due time.Time) error {
-				return errors.Join(record(ctx, tx, due), map[bool]error{true: errors.New("broken")}[isBroken.Load()])
+				return errors.Join(insertRun(ctx, tx, due), map[bool]error{true: errors.New("broken")}[isBroken.Load()])
 			})
 	}
 	r := start()
@@ -82,7 +82,7 @@ func TestCommandsStopAJobThatWaitsForItsTurn(t *testing.T) {
 	awaitJob(t, db, "long", inState(jobtable.Running))
 	started := float64(time.Now().UnixMicro()) / 1e6
 	for _, name := range []string{"paused", "skipped"} {
-		job := r.job(t, name, record)
+		job := r.job(t, name, insertRun)
 		go func() { _ = job.Run(t.Context()) }()
 		r.awaitThat(t, "the job has read that it is due", func() bool {
 			return r.metric("due_timestamp_seconds", name) < started
@@ -113,7 +113,7 @@ func TestAddedRunReplacesNoRegularOne(t *testing.T) {
 	const back = " - (now() - date_trunc('year', now(), 'UTC') + interval '1 minute')"
 	execute(t, db, "UPDATE plexsphere_schedule SET next_due = next_due"+back+
 		"; UPDATE plexsphere_schedule_attempts SET commanded_at = commanded_at"+back)
-	newReplica(t, db.Pool(t), "", "@yearly").run(t, record).awaitIdle(t, db)
+	newReplica(t, db.Pool(t), "", "@yearly").run(t, insertRun).awaitIdle(t, db)
 	await(t, db, `SELECT count(*) = 2 AND max(due) = date_trunc('year', now(), 'UTC') AND max(missed) = 0
 		FROM runs, plexsphere_schedule`)
 }

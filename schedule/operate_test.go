@@ -110,7 +110,7 @@ func TestOperatorNeverWaitsForARunningTransaction(t *testing.T) {
 	newReplica(t, s.Pool(t), "", "@every 24000h").run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 		began <- struct{}{}
 		<-finish.Done()
-		return record(ctx, tx, due)
+		return insertRun(ctx, tx, due)
 	})
 	<-began
 	s.exec(`DELETE FROM plexsphere_schedule_attempts`)

@@ -26,7 +26,7 @@ func TestDailyJobRunsOnceWhenItsZoneGetsNewRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Location = zone
-	r.start(t, r.job(t, "runs", record), r.job(t, "added", record))
+	r.start(t, r.job(t, "runs", insertRun), r.job(t, "added", insertRun))
 	await(t, db, `SELECT string_agg(concat_ws(' ', name, missed, extract(epoch FROM next_due - now())::int / 7200), ', '
 		ORDER BY name) = 'added 0 0, runs 0 12, skipped 1 12' FROM plexsphere_schedule`)
 }

@@ -19,7 +19,7 @@ type lender interface {
 // enterQueue returns the lender for one attempt, which the caller must leave. A job of NewTx waits for a slot, because
 // its transaction holds a connection for as long as the work takes. It fails only if the term ends.
 func (j *Job) enterQueue(term context.Context) (lender, error) {
-	if j.kind == kindOutside {
+	if j.kind == kindOutsideTx {
 		return j.bypass(), nil
 	}
 

@@ -40,7 +40,7 @@ func TestJobsThatAreDueTogetherLeaveRoomInThePool(t *testing.T) {
 				if _, err := pool.Exec(ctx, "SELECT 1"); err != nil {
 					return err
 				}
-				return record(ctx, tx, due)
+				return insertRun(ctx, tx, due)
 			}))
 	}
 	for i, r := range replicas { // only to create the rows
@@ -75,7 +75,7 @@ func TestJobWaitsForASlot(t *testing.T) {
 	hang := func(ctx context.Context, tx pgx.Tx, due time.Time) error {
 		began.Add(1)
 		<-hanging.Done()
-		return record(ctx, tx, due)
+		return insertRun(ctx, tx, due)
 	}
 	a, b := r.job(t, "a", hang), r.job(t, "b", hang)
 	r.Spec = "@every 20ms"
@@ -106,7 +106,7 @@ func TestJobsShareAPoolOfOne(t *testing.T) {
 	db, spec := database(t), farDaily()
 	addDue(t, db, spec, "a", "b")
 	r := newReplica(t, db.Pool(t, maxConns(1)), "", spec)
-	r.start(t, r.job(t, "a", record), r.job(t, "b", record))
+	r.start(t, r.job(t, "a", insertRun), r.job(t, "b", insertRun))
 	await(t, db, "SELECT count(*) = 2 FROM runs")
 }
 
@@ -117,7 +117,7 @@ func TestStoppedJobKeepsNoPoolInMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := schedule.Config{Name: "a", Spec: "@daily", Pool: pool, Leader: &leadertest.Elector{}}
-	job, err := schedule.NewTx(config, record)
+	job, err := schedule.NewTx(config, insertRun)
 	stopped, stop := context.WithCancel(t.Context())
 	if stop(); err != nil || job.Run(stopped) != nil {
 		t.Fatal(err)
@@ -184,7 +184,7 @@ func TestWarningNamesTheJobThatWaits(t *testing.T) {
 	}))
 	<-isRunning
 	await(t, db, "SELECT now() - began > '1s' FROM plexsphere_schedule_attempts") // for longer than a check interval
-	late := r.job(t, "late", record)
+	late := r.job(t, "late", insertRun)
 	go func() { _ = late.Run(t.Context()) }()
 	r.awaitLog(t, "background work waits for a connection")
 	if lines := r.logs.With("waits for a connection"); len(lines) != 1 || !strings.Contains(lines[0], "loop=late") {

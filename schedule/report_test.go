@@ -59,7 +59,7 @@ func TestJobsOfOneNameDoNotHideEachOther(t *testing.T) {
 	healthy.Registerer = broken.registry
 	broken.run(t, func(context.Context, time.Time) error { return errors.New("broken") }).awaitLog(t, "tick failed")
 	before := float64(time.Now().UnixMicro()) / 1e6
-	healthy.run(t, record)
+	healthy.run(t, insertRun)
 	await(t, db, "SELECT count(*) > 2 FROM runs")
 	healthy.awaitThat(t, "the gauges show the broken job", func() bool {
 		due := broken.metric("due_timestamp_seconds", "invoices")

@@ -57,7 +57,7 @@ func TestLeaderThatIsCutOffInARecordBlocksNoRun(t *testing.T) {
 			<-isCut
 
 			pool = db.Pool(t)
-			newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "@every 50ms").run(t, record)
+			newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "@every 50ms").run(t, insertRun)
 			await(t, db, "SELECT count(*) > 0 FROM runs")
 		})
 	}

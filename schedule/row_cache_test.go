@@ -20,7 +20,7 @@ func TestOneStatementWatchesAllJobs(t *testing.T) {
 	r := newReplica(t, pool, "", "@yearly")
 	var jobs []*schedule.Job
 	for i := range 20 {
-		jobs = append(jobs, r.job(t, fmt.Sprint(i), record))
+		jobs = append(jobs, r.job(t, fmt.Sprint(i), insertRun))
 	}
 	begin := time.Now()
 	r.start(t, jobs...)

@@ -25,7 +25,7 @@ func TestRowAloneKeepsTwoLeadersApart(t *testing.T) {
 		pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.DefaultQueryExecMode = mode })
 		r := newReplica(t, pool, "", "@every 20ms")
 		r.Leader, r.Name = fake, `it's "$1"; --`
-		r.run(t, record)
+		r.run(t, insertRun)
 		pgtest.Eventually(t, maxWait, "ten runs", func() (bool, string) {
 			return r.metric("ticks_total", "ok") >= 10, fmt.Sprint(r.logs.With(""))
 		})
@@ -40,7 +40,7 @@ func TestTwoRowsForOneJobAreAnError(t *testing.T) {
 	execute(t, db, schedule.TableSQL+`; ALTER TABLE plexsphere_schedule DROP CONSTRAINT plexsphere_schedule_pkey;
 		INSERT INTO plexsphere_schedule SELECT '1886156915/1', 'invoices', '`+spec+`', 'UTC', now() + h * interval '1h'
 		FROM generate_series(1, 2) AS h`)
-	r := newReplica(t, db.Pool(t), "", spec).run(t, record)
+	r := newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
 	r.awaitLog(t, "the job has 2 rows, because the table has no primary key")
 	if due := r.metric("due_timestamp_seconds", "invoices"); due > float64(time.Now().Unix()+1) {
 		t.Errorf("due at %f, want since the start", due)
@@ -61,7 +61,7 @@ func TestSerializableJobsDoNotAbortEachOther(t *testing.T) {
 			for until := quick.Load() + 3; quick.Load() < until && t.Context().Err() == nil; {
 				time.Sleep(time.Millisecond)
 			}
-			return record(ctx, tx, due)
+			return insertRun(ctx, tx, due)
 		}))
 	await(t, db, "SELECT count(*) > 4 FROM runs")
 	if failures := r.logs.With("tick failed"); failures != nil {

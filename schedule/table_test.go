@@ -27,7 +27,7 @@ func TestRestoreBesideARunningJob(t *testing.T) {
 			t.Fatalf("%s: %v: %s", program, err, out)
 		}
 	}
-	newReplica(t, db.Pool(t), "", "@every 1ms").run(t, record)
+	newReplica(t, db.Pool(t), "", "@every 1ms").run(t, insertRun)
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 	call("pg_dump", "--format=custom", "--file", dump)
 	for range 3 {
@@ -42,7 +42,7 @@ func TestRestoreBesideARunningJob(t *testing.T) {
 func TestJobWaitsForEachStepOfARestore(t *testing.T) {
 	t.Parallel()
 	db := database(t)
-	r := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, record)
+	r := newReplica(t, db.Pool(t), "", "@every 20ms").run(t, insertRun)
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 	execute(t, db, "CREATE TABLE dump AS TABLE plexsphere_schedule; DROP TABLE plexsphere_schedule")
 	r.awaitLog(t, "has vanished")
@@ -59,7 +59,7 @@ func TestDroppedTableIsCreatedAnew(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	pool := db.Pool(t)
-	newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "@every 20ms").run(t, record)
+	newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: time.Second}, pool, "@every 20ms").run(t, insertRun)
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 	execute(t, db, "DROP TABLE plexsphere_schedule")
 	await(t, db, hasOneRowAndAKey)
@@ -72,7 +72,7 @@ func TestJobWaitsForARestoreEachTime(t *testing.T) {
 	db := database(t)
 	pool := db.Pool(t)
 	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: 2 * time.Second}, pool, "@every 20ms")
-	r.run(t, record)
+	r.run(t, insertRun)
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 	execute(t, db, "DROP TABLE plexsphere_schedule")
 	await(t, db, "SELECT last_due IS NOT NULL FROM plexsphere_schedule")
@@ -88,7 +88,7 @@ func TestCreatedTablesAreLogged(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	r := newReplica(t, db.Pool(t), "", "@every 20ms")
-	r.start(t, r.job(t, "a", record), r.job(t, "b", record), r.job(t, "c", record))
+	r.start(t, r.job(t, "a", insertRun), r.job(t, "b", insertRun), r.job(t, "c", insertRun))
 	await(t, db, "SELECT count(last_due) = 3 FROM plexsphere_schedule")
 	if lines := r.logs.With("have created a table"); len(lines) != 2 {
 		t.Errorf("%q", lines)

@@ -15,7 +15,7 @@ func TestWaitEndsWhenTheClockJumpsForward(t *testing.T) {
 	shiftClock(t, db, "0")
 	pool := db.Pool(t)
 	r := newReplicaWith(t, leader.Config{Pool: pool, CheckInterval: 2 * time.Second}, pool, farDaily())
-	r.run(t, record)
+	r.run(t, insertRun)
 	r.awaitThat(t, "the job waits for hours", func() bool {
 		return r.metric("due_timestamp_seconds", "invoices") > float64(time.Now().Add(time.Hour).Unix())
 	})
