@@ -36,7 +36,7 @@ import (
 //	NewTx:  [begin attempt]  [write next due time, WORK]                          [end attempt]
 //	New:    [begin attempt]  [write row unchanged]  WORK  [write next due time]   [end attempt]
 //
-// The guard (leader.Guard) makes PostgreSQL refuse these transactions once another replica has taken over, except the
+// The guard (guardtx.RunOn) makes PostgreSQL refuse these transactions once another replica has taken over, except the
 // one that ends the attempt (result.go). If the leader dies after the work, it only matters whether the next due time
 // has committed:
 //
