@@ -257,7 +257,7 @@ func (j *Job) runInTx(term context.Context, conns lender, r, next row) (pass.Out
 	var outcome pass.Outcome
 	err := j.writeAndWork(term, conns, r, next, func(tx pgx.Tx) (err error) {
 		outcome, err = j.runner.Call(term, func(ctx context.Context) error {
-			return j.workAndCommit(ctx, tx, next.lastDue)
+			return j.workAndCommit(ctx, tx, j.dueInZone(r))
 		})
 		return err
 	})
@@ -288,7 +288,7 @@ func (j *Job) runOutsideTx(term context.Context, r, next row) (pass.Outcome, err
 		}
 
 		outcome, err := j.runner.Call(term, func(ctx context.Context) error {
-			return j.workOutsideTx(ctx, next.lastDue)
+			return j.workOutsideTx(ctx, j.dueInZone(r))
 		})
 		if err != nil {
 			return outcome, err

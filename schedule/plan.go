@@ -11,7 +11,7 @@ import (
 // times until it began, unless an operator has added it.
 func (j *Job) planAfterRun(r row, began time.Time) row {
 	planned := j.calendarOf(r)
-	due := r.due.In(j.config.Location)
+	due := j.dueInZone(r)
 	meant := planned.Meant(due)
 
 	covered := later(began, meant)
@@ -24,6 +24,9 @@ func (j *Job) planAfterRun(r row, began time.Time) row {
 	r.missed += planned.Count(meant, covered)
 	return j.plan(r, covered)
 }
+
+// dueInZone returns the row's due time as the job's function gets it.
+func (j *Job) dueInZone(r row) time.Time { return r.due.In(j.config.Location) }
 
 // plan returns the row with this job's spec, and with the next due time if that of the row has passed.
 func (j *Job) plan(r row, now time.Time) row {
