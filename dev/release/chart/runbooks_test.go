@@ -35,7 +35,8 @@ func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 	inPod := regexp.MustCompile(`(echo .*\|\s+)?kubectl -n YOUR-EXPORTER-NAMESPACE exec (?:-i )?` +
 		`deploy/leader-exporter -- (?:\\\n +)?` + "/usr/bin/leader-exporter( [^`\n]+)")
 	page, _ := manual.Page(t, "check --config.file=/dev/stdin")
-	root, link := manual.Root(t), filepath.Base(page)+"#ask-a-database-from-the-pod"
+	root := manual.Root(t)
+	link := filepath.Base(page) + "#ask-a-database-from-the-pod"
 	for _, file := range append(files, filepath.Join(root, page), filepath.Join(root, "docs", "troubleshooting.md")) {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -48,9 +49,11 @@ func TestCommandsOfRunbooksWorkInThePod(t *testing.T) {
 			}
 			continue
 		}
-		want, variants := "in-watched", []string{found[2]}
+		want := "in-watched"
+		variants := []string{found[2]}
 		if found[1] != "" { // The page says to write locks instead of check, and the runbooks rely on that.
-			want, variants = "in-other", append(variants, strings.Replace(found[2], "check", "locks", 1))
+			want = "in-other"
+			variants = append(variants, strings.Replace(found[2], "check", "locks", 1))
 		}
 		for _, arguments := range variants {
 			script := strings.ReplaceAll(found[1], "YOUR-CONNECTION-STRING", other.DSN) + program + arguments
