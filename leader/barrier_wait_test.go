@@ -90,7 +90,7 @@ func TestPostgresLateTransactionsDoNotDelayTheSuccessor(t *testing.T) {
 	t.Parallel()
 	const writers = 20
 	db := guarded(t)
-	first := newReplica(t, db.Pool(t), shortInterval).run(t)
+	first := newReplica(t, db.Pool(t), maxWait).run(t)
 	term := termOf(t, first)
 	late := db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = writers })
 	ctx, stop := context.WithCancel(term)
@@ -145,7 +145,7 @@ func TestPostgresKilledSuccessorFreesTheLock(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
 	admin := db.Connect(t)
-	first := newReplica(t, db.Pool(t), shortInterval).run(t)
+	first := newReplica(t, db.Pool(t), maxWait).run(t)
 	tx := openGuarded(t, termOf(t, first), db.Pool(t))
 	first.stopped()
 	process := startProcess(t, db.DSN)
@@ -171,7 +171,7 @@ func TestPostgresWaitingSuccessorBlocksNobody(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
 	admin := db.Connect(t)
-	first := newReplica(t, db.Pool(t), shortInterval).run(t)
+	first := newReplica(t, db.Pool(t), maxWait).run(t)
 	tx := openGuarded(t, termOf(t, first), db.Pool(t))
 	// pgx leaves the result of the guard open, and with it a snapshot, until the next statement or the commit.
 	if _, err := tx.Exec(t.Context(), "SELECT 1"); err != nil {
@@ -219,7 +219,7 @@ func TestPostgresGuardedTransactionDelaysOnlyItsElection(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
 	otherKey := func(c *leader.Config) { c.Key = lockkey.Pair(0x706C7873, 2) }
-	first := newReplica(t, db.Pool(t), shortInterval).run(t)
+	first := newReplica(t, db.Pool(t), maxWait).run(t)
 	openGuarded(t, termOf(t, first), db.Pool(t))
 	for name, start := range map[string]func() *replica{
 		"another key":      func() *replica { return newReplica(t, db.Pool(t), shortInterval, otherKey).run(t) },
@@ -256,7 +256,7 @@ func TestPostgresSuccessorNamesAPreparedTransaction(t *testing.T) {
 		}
 	}
 	execute("CREATE TABLE work (id int)")
-	first := newReplica(t, db.Pool(t), shortInterval).run(t)
+	first := newReplica(t, db.Pool(t), maxWait).run(t)
 	tx := openGuarded(t, termOf(t, first), db.Pool(t))
 	if _, err := tx.Exec(t.Context(), "PREPARE TRANSACTION 'order 17'"); err != nil {
 		t.Fatal(err)

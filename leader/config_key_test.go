@@ -28,7 +28,7 @@ func TestPostgresEachKeyHasItsOwnLeader(t *testing.T) {
 		lockkey.Bigint(math.MinInt64),
 		lockkey.Bigint(math.MaxInt64),
 	} {
-		a := newReplica(t, db.Pool(t), keyInterval, func(c *leader.Config) { c.Key = k }).run(t)
+		a := newReplica(t, db.Pool(t), maxWait, func(c *leader.Config) { c.Key = k }).run(t)
 		awaitLeader(t, a)
 		if k.IsZero() {
 			k = lockkey.BackgroundLeader()

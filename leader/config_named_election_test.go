@@ -25,7 +25,7 @@ func TestPostgresServicesWithOwnElectionsAllLead(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
 	for _, election := range []string{"", "billing", "mail"} {
-		leads := newReplica(t, db.Pool(t), shortInterval, inElection(election)).run(t)
+		leads := newReplica(t, db.Pool(t), maxWait, inElection(election)).run(t)
 		awaitLeader(t, leads)
 		standby := newReplica(t, db.Pool(t), shortInterval, inElection(election)).run(t)
 		pgtest.Eventually(t, maxWait, "two checks of the second replica", func() (bool, string) {

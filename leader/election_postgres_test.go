@@ -19,10 +19,11 @@ import (
 )
 
 const (
-	// shortInterval is the CheckInterval of replicas on real servers. With a shorter one, replicas would lose their terms
-	// on a busy machine.
+	// shortInterval is the CheckInterval of replicas on real servers that must check more than once. With a shorter
+	// one, they would lose their terms on a busy machine.
 	shortInterval = 500 * time.Millisecond
-	// maxWait limits how long a test on a real server waits for an event.
+	// maxWait limits how long a test on a real server waits for an event. It is also the CheckInterval of replicas
+	// that need only their first check, so that no stall ends their term.
 	maxWait = 30 * time.Second
 )
 
@@ -94,7 +95,7 @@ func TestPostgresCleanStopReleasesLock(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
 	admin := db.Connect(t)
-	r := newReplica(t, db.Pool(t), shortInterval).run(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
 	pid := awaitHolder(t, admin)
 	awaitLeader(t, r)
 	r.stop()
@@ -319,8 +320,8 @@ func TestPostgresOtherLocksDoNotConflict(t *testing.T) {
 			return err
 		}
 	}
-	a, b := newReplica(t, db.Pool(t, holdsBigint), shortInterval).run(t), newReplica(t, other.Pool(t),
-		shortInterval).run(t)
+	a := newReplica(t, db.Pool(t, holdsBigint), maxWait).run(t)
+	b := newReplica(t, other.Pool(t), maxWait).run(t)
 	awaitLeader(t, a)
 	awaitLeader(t, b)
 }
@@ -336,7 +337,7 @@ func TestPostgresReplicaLeadsInSQLASCIIDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = db.Server.Exec(context.Background(), "postgres", "DROP DATABASE "+name+" WITH (FORCE)") })
-	r := newReplica(t, (&pgtest.DB{DSN: db.Server.DSN(name)}).Pool(t), shortInterval).run(t)
+	r := newReplica(t, (&pgtest.DB{DSN: db.Server.DSN(name)}).Pool(t), maxWait).run(t)
 	awaitLeader(t, r)
 	r.stop()
 	<-r.returned

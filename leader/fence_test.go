@@ -85,7 +85,7 @@ func TestPostgresFenceRejectsWriteOfOldLeader(t *testing.T) {
 		INSERT INTO cursors VALUES ('events', 0, 0)`); err != nil {
 		t.Fatal(err)
 	}
-	a := newReplica(t, db.Pool(t), shortInterval).run(t)
+	a := newReplica(t, db.Pool(t), maxWait).run(t)
 	awaitLeader(t, a)
 	old, cancel, _ := a.Term(t.Context())
 	defer cancel()
@@ -117,7 +117,7 @@ func TestPostgresFenceRisesAfterCrash(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: map[string]string{"wal_writer_delay": "10s"}})
 	last := uint64(0)
 	for range 4 {
-		r := newReplica(t, (&pgtest.DB{DSN: server.DSN("postgres")}).Pool(t), shortInterval).run(t)
+		r := newReplica(t, (&pgtest.DB{DSN: server.DSN("postgres")}).Pool(t), maxWait).run(t)
 		awaitLeader(t, r)
 		fence, _ := r.Fence()
 		if err := server.Stop(pgserver.Immediate); err != nil {

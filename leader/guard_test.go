@@ -48,7 +48,7 @@ func TestPostgresGuardRefusesTheTransactionOfAReplacedLeader(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
 	admin := db.Connect(t)
-	ctx := termOf(t, newReplica(t, db.Pool(t), shortInterval).run(t))
+	ctx := termOf(t, newReplica(t, db.Pool(t), maxWait).run(t))
 	if err := leader.BeginFunc(ctx, db.Pool(t), insert(ctx)); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestPostgresGuardRefusesTheTransactionOfAReplacedLeader(t *testing.T) {
 func TestPostgresGuardWorksWithDatabaseSQL(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
-	r := newReplica(t, db.Pool(t), shortInterval).run(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
 	ctx := termOf(t, r)
 	handle := stdlib.OpenDBFromPool(db.Pool(t))
 	defer handle.Close()
@@ -109,7 +109,7 @@ func TestPostgresGuardNamesItsMisuse(t *testing.T) {
 	if err := leader.BeginFunc(t.Context(), db.Pool(t), insert(t.Context())); !errors.Is(err, leader.ErrNoTerm) {
 		t.Errorf("with a context of no term: %v", err)
 	}
-	term := termOf(t, newReplica(t, db.Pool(t), shortInterval).run(t))
+	term := termOf(t, newReplica(t, db.Pool(t), maxWait).run(t))
 	elsewhere := guarded(t)
 	if err := leader.BeginFunc(term, elsewhere.Pool(t), insert(term)); !errors.Is(err, leader.ErrOtherDatabase) {
 		t.Errorf("in another database: %v", err)
@@ -122,7 +122,7 @@ func TestPostgresGuardNamesItsMisuse(t *testing.T) {
 func TestPostgresSuccessorWaitsForAnOpenGuardedTransaction(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
-	first := newReplica(t, db.Pool(t), shortInterval).run(t)
+	first := newReplica(t, db.Pool(t), maxWait).run(t)
 	slow := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.RuntimeParams["application_name"] = "slow" })
 	tx := openGuarded(t, termOf(t, first), slow)
 	second := newReplica(t, db.Pool(t), time.Second).run(t)

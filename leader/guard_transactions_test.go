@@ -24,7 +24,7 @@ func TestPostgresGuardRefusesATransactionFromBeforeTheHandover(t *testing.T) {
 		t.Run(string(isolation), func(t *testing.T) {
 			t.Parallel()
 			db := guarded(t)
-			first := newReplica(t, db.Pool(t), shortInterval).run(t)
+			first := newReplica(t, db.Pool(t), maxWait).run(t)
 			term := termOf(t, first)
 			tx := openWrite(t, db.Pool(t), pgx.TxOptions{IsoLevel: isolation})
 			first.stopped()
@@ -81,7 +81,7 @@ func TestPostgresGuardBesideSavepoints(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			db := guarded(t)
-			first := newReplica(t, db.Pool(t), shortInterval).run(t)
+			first := newReplica(t, db.Pool(t), maxWait).run(t)
 			term := termOf(t, first)
 			tx := openWrite(t, db.Pool(t), pgx.TxOptions{})
 			test.guard(t, term, tx)
@@ -102,7 +102,7 @@ func TestPostgresGuardBesideSavepoints(t *testing.T) {
 func TestPostgresBeginFuncReportsATermThatHasEnded(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
-	r := newReplica(t, db.Pool(t), shortInterval).run(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
 	awaitLeader(t, r)
 	term, cancel, _ := r.Term(t.Context())
 	defer cancel()
@@ -133,8 +133,8 @@ func TestPostgresGuardRefusesATransactionOnAnotherServer(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	term := termOf(t, newReplica(t, servers[0].Pool(t), shortInterval).run(t))
-	there := newReplica(t, servers[1].Pool(t), shortInterval).run(t)
+	term := termOf(t, newReplica(t, servers[0].Pool(t), maxWait).run(t))
+	there := newReplica(t, servers[1].Pool(t), maxWait).run(t)
 	awaitLeader(t, there) // so that the other server has a leader too
 	fence, _ := leader.FenceFrom(term)
 	equal := lockkey.BackgroundLeader().Term(fence).String() // as if both terms had begun in the same microsecond
@@ -158,7 +158,7 @@ func TestPostgresBeginFuncLeavesStandbyServers(t *testing.T) {
 	const stale = 3
 	db := guarded(t)
 	standby := pgtest.Cluster(t, pgserver.Options{Standby: true})
-	term := termOf(t, newReplica(t, db.Pool(t), shortInterval).run(t))
+	term := termOf(t, newReplica(t, db.Pool(t), maxWait).run(t))
 	var dialled atomic.Int64
 	pool := db.Pool(t, func(c *pgxpool.Config) {
 		c.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {

@@ -30,7 +30,7 @@ func TestPostgresStandbyLogsWhoHasTheLock(t *testing.T) {
 	db := pgtest.Database(t)
 	billing := newReplica(t, db.Pool(t, func(c *pgxpool.Config) {
 		c.ConnConfig.RuntimeParams["application_name"] = "billing"
-	}), shortInterval).run(t)
+	}), maxWait).run(t)
 	awaitLeader(t, billing)
 	awaitTaken(t, newReplica(t, db.Pool(t), shortInterval).run(t), "INFO", "(billing/")
 }

@@ -37,7 +37,7 @@ func TestPostgresLockStatementIgnoresObjectsInPublic(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	r := newReplica(t, db.Pool(t), shortInterval).run(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
 	awaitLeader(t, r)
 	r.stop()
 	<-r.returned

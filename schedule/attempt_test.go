@@ -121,6 +121,7 @@ func TestOnlyLostTermsInterruptAJob(t *testing.T) {
 		end()
 	}
 	j := awaitJob(t, db, "invoices", inState(jobtable.Failing))
+	r.awaitLog(t, keepsBeingInterrupted)
 	if !strings.HasPrefix(j.Error, "2 attempts in a row were interrupted") ||
 		len(r.logs.With(keepsBeingInterrupted+", so it may crash its process loop=invoices times=2")) != 1 {
 		t.Errorf("%+v; log %q", j, r.logs.With(""))

@@ -89,9 +89,7 @@ func TestExhaustedLoopIsNamedAndStepsDown(t *testing.T) {
 			`error="broken on purpose" restarts=3`,
 		`because="worker sse-relay is exhausted"`,
 	} {
-		if !strings.Contains(first.log.String(), line) {
-			t.Errorf("log without %s:\n%s", line, first.log)
-		}
+		first.await(t, "it logs "+line, func() bool { return strings.Contains(first.log.String(), line) })
 	}
 	if first.value(t, "plexsphere_background_leader") != 0 {
 		t.Error("the first replica leads")
