@@ -106,7 +106,7 @@ bin/benchstat: dev/tools/go.mod dev/tools/go.sum
 ##@ Change the code
 
 .PHONY: setup
-setup: ## Install the programs that tests and demo need (as root), or list them
+setup: ## Install the programs that tests and demo need, or list them
 	@dev/tools/setup.sh $(STRICT_NEEDS) $(LONG_NEEDS)
 	@dev/tools/kubernetes.sh >/dev/null
 

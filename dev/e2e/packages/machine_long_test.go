@@ -18,7 +18,7 @@ import (
 )
 
 // debian is the root folder of a small Debian with systemd and PostgreSQL. The tests share it, and do not change it.
-const debian = "/var/cache/leader-exporter/debian-bookworm-1"
+const debian = "/var/cache/leader-exporter/debian-bookworm-2"
 
 // installDebian creates the folder. The first time takes minutes.
 func installDebian(t *testing.T) {
@@ -31,7 +31,7 @@ func installDebian(t *testing.T) {
 	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(debian), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	host(t, "mmdebstrap", "--variant=minbase", "--include=systemd-sysv,dbus,postgresql,rpm", "bookworm", unfinished)
+	host(t, "mmdebstrap", "--variant=minbase", "--include=systemd-sysv,dbus,postgresql,rpm,sudo", "bookworm", unfinished)
 	if err := os.Rename(unfinished, debian); err != nil {
 		t.Fatal(err)
 	}

@@ -10,12 +10,21 @@ import (
 	"testing"
 )
 
-// localRepository makes apt offer only a package haproxy. Its installation records whether it may start a service.
+// localRepository makes apt offer only a package haproxy. Its installation records whether it may start a service, and
+// enables one with the commands that Debian's packages use.
 const localRepository = `
-	mkdir -p /repository /build/DEBIAN /build/usr/sbin
+	mkdir -p /repository /build/DEBIAN /build/usr/sbin /build/etc/init.d /build/usr/lib/systemd/system
 	printf 'Package: haproxy\nVersion: 1\nArchitecture: all\nMaintainer: test\nDescription: test\n' >/build/DEBIAN/control
-	printf '#!/bin/sh\n/usr/sbin/policy-rc.d haproxy start; echo $? >/policy\n' >/build/DEBIAN/postinst
-	chmod 755 /build/DEBIAN/postinst
+	printf '%s\n' '[Service]' ExecStart=/usr/sbin/haproxy '[Install]' WantedBy=multi-user.target \
+		>/build/usr/lib/systemd/system/haproxy.service
+	printf '%s\n' '#!/bin/sh' '### BEGIN INIT INFO' '# Provides: haproxy' '# Default-Start: 2 3 4 5' '### END INIT INFO' \
+		>/build/etc/init.d/haproxy
+	printf '%s\n' '#!/bin/sh' '/usr/sbin/policy-rc.d haproxy start; echo $? >/policy' 'update-rc.d haproxy defaults' \
+		'! deb-systemd-helper -q was-enabled haproxy.service || deb-systemd-helper enable haproxy.service' \
+		>/build/DEBIAN/postinst
+	printf '%s\n' '#!/bin/sh' '[ "$1" = purge ] || exit 0' 'update-rc.d haproxy remove' \
+		'deb-systemd-helper purge haproxy.service' >/build/DEBIAN/postrm
+	chmod 755 /build/DEBIAN/post*
 	cp /bin/true /build/usr/sbin/haproxy
 	dpkg-deb --build /build /repository/haproxy.deb
 	cd /repository
@@ -55,6 +64,58 @@ func TestPackagedProgramsAreInstalledOnceAptIsFree(t *testing.T) {
 		t.Errorf("a package that apt does not have: %v\n%s", err, out)
 	}
 	m.run(t, "test ! -e /usr/sbin/policy-rc.d")
+}
+
+func TestPackagedServersDoNotStartAtBoot(t *testing.T) {
+	m := boot(t, strings.TrimSpace(host(t, "realpath", "dev/tools")))
+	m.run(t, localRepository)
+	const links = "find /etc/systemd/system /etc/rc2.d -name haproxy.service -o -name 'S??haproxy'"
+
+	for _, step := range []struct {
+		name, script string
+		links        int
+	}{
+		{"the set-up", "/packages/setup.sh haproxy", 0},
+		{"an upgrade", "apt-get -y reinstall haproxy", 0},
+		{"the user's installation", "dpkg --purge haproxy; apt-get -y install haproxy", 2},
+		{"the set-up of a server that was enabled", "dpkg --remove haproxy; /packages/setup.sh haproxy", 2},
+		{"the set-up without systemd", `dpkg --purge haproxy; mv /usr/bin/systemctl /usr/sbin
+			/packages/setup.sh haproxy`, 0},
+	} {
+		out := m.run(t, step.script)
+		if got := strings.Fields(m.run(t, links)); len(got) != step.links {
+			t.Errorf("after %s: %q, want %d links\n%s", step.name, got, step.links, out)
+		}
+	}
+}
+
+func TestPackagedProgramsAreInstalledWithSudoOnlyAfterAYes(t *testing.T) {
+	m := boot(t, strings.TrimSpace(host(t, "realpath", "dev/tools")))
+	m.run(t, localRepository)
+	m.run(t, "useradd -m user; echo 'user ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/user")
+	const (
+		setup      = "runuser -u user /packages/setup.sh haproxy"
+		atTerminal = "script -qec '" + setup + "' /dev/null"
+		question   = "[y/N]"
+	)
+
+	for script, questions := range map[string]int{
+		"echo n | " + atTerminal: 1,
+		"echo | " + atTerminal:   1,
+		"echo y | " + setup:      0,
+		"mv /usr/bin/sudo /; trap 'mv /sudo /usr/bin' EXIT; echo y | " + atTerminal: 0,
+	} {
+		out, err := m.try(script)
+		if err == nil || strings.Count(out, question) != questions || !strings.Contains(out, "Run: sudo dev/tools/") {
+			t.Errorf("%s: %v\n%s", script, err, out)
+		}
+		m.run(t, "test ! -e /usr/sbin/haproxy")
+	}
+
+	out := m.run(t, "echo y | "+atTerminal+"; test -e /usr/sbin/haproxy")
+	if strings.Count(out, question) != 1 || !strings.Contains(out, "needed: haproxy") {
+		t.Errorf("want one question that names the package:\n%s", out)
+	}
 }
 
 // lock locks a file of the machine, as apt does.
