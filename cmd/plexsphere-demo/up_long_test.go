@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/signal"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -116,6 +117,20 @@ func TestLongUpShowsOneLeaderAndHandovers(t *testing.T) {
 		t.Errorf("processes of a running demo: %q; this test does not see them", d.processes(t))
 	}
 	d.interrupt(t, exitOK)
+}
+
+// A closed terminal sends SIGHUP. The demo must stop its servers itself, because only Linux ends them when it dies.
+func TestLongUpStopsWhenItsTerminalCloses(t *testing.T) {
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGHUP) // under nohup, the demo would inherit that the signal is ignored
+	d := startDemo(t, "--replicas=1")
+	signal.Stop(caught)
+	d.await(t, `Ctrl-C stops everything`)
+
+	if err := d.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	d.requireExit(t, exitOK)
 }
 
 // With --duration, the demo stops by itself and prints the result of its checks. It ignores the connection settings in

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 
 // source returns a source whose password comes from a shell script.
@@ -102,18 +103,11 @@ func TestCommandIsKilledWhenTheExporterStops(t *testing.T) {
 	if err := <-failed; !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v", err)
 	}
-	for begin := time.Now(); isRunning(pid); time.Sleep(time.Millisecond) {
+	for begin := time.Now(); pgserver.IsRunning(pid); time.Sleep(time.Millisecond) {
 		if time.Since(begin) > 10*time.Second {
 			t.Fatalf("process %d is still running", pid)
 		}
 	}
-}
-
-// isRunning reports whether the process exists and is not a zombie.
-func isRunning(pid int) bool {
-	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	_, state, _ := strings.Cut(string(stat), ") ")
-	return err == nil && !strings.HasPrefix(state, "Z")
 }
 
 func TestCommandInAVariableSaysThatItNeedsAShell(t *testing.T) {
