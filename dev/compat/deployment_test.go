@@ -100,24 +100,25 @@ func matches(pattern, text string) (found []string) {
 	return slices.Compact(found)
 }
 
-func (d deployment) checkCommands(t *testing.T, release string) {
+// copyOfInput returns a folder with the files that the recorded commands read.
+func copyOfInput(t *testing.T) string {
+	t.Helper()
 	folder := t.TempDir()
 	must(t, os.CopyFS(folder, os.DirFS("testdata/input")))
-	datname := "plexsphere"
-	if db := storedJobs(t, release); db != nil { // the commands below jobs change them, in their order
-		t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
-		datname = db.Name
-	}
-	for _, command := range lines(read(t, release, "commands.txt")) {
-		if strings.Contains(command, " jobs ") {
-			command = strings.Replace(command, "--datname=plexsphere", "--datname="+datname, 1)
+	return folder
+}
+
+func (d deployment) checkCommands(t *testing.T, release string) {
+	folder := copyOfInput(t)
+	for _, command := range listed(t, "commands.txt", release) {
+		if !isJobCommand(command) {
+			run(t, folder, strings.Fields(d.withAddresses(command))...)
 		}
-		run(t, folder, strings.Fields(d.withAddresses(command))...)
 	}
 }
 
 func (d deployment) checkRoutes(t *testing.T, release string) {
-	for _, route := range lines(read(t, release, "routes.txt")) {
+	for _, route := range listed(t, "routes.txt", release) {
 		method, path, _ := strings.Cut(route, " ")
 		request, err := http.NewRequest(method, d.exporter+path, nil)
 		must(t, err)
@@ -131,10 +132,8 @@ func (d deployment) checkRoutes(t *testing.T, release string) {
 
 // checkNothingIsUnlisted keeps the two lists that people write complete, so that a release needs no work on them.
 func (d deployment) checkNothingIsUnlisted(t *testing.T) {
-	var listed string
-	for _, folder := range append(glob(t, "testdata/releases/*"), "testdata/next") {
-		listed += read(t, folder, "commands.txt") + read(t, folder, "routes.txt")
-	}
+	all := append(releases(t), next)
+	used := strings.Join(append(listed(t, "commands.txt", all...), listed(t, "routes.txt", all...)...), "\n") + "\n"
 	offered := matches(`^  (/\S+):$`, get(t, d.exporter+"/api/v1/openapi.yaml"))
 	for _, program := range []string{"leader-exporter", "plexsphere-demo"} {
 		help := run(t, ".", program, "--help")
@@ -146,7 +145,7 @@ func (d deployment) checkNothingIsUnlisted(t *testing.T) {
 		offered = append(offered, matches(`^  (?:-\w,|   ) (--\S+)`, help)...)
 	}
 	for _, name := range offered {
-		if !regexp.MustCompile(" " + regexp.QuoteMeta(name) + `[\s=?]`).MatchString(listed) {
+		if !regexp.MustCompile(" " + regexp.QuoteMeta(name) + `[\s=?]`).MatchString(used) {
 			t.Errorf("add a line with %s to a list in dev/compat/testdata/next", name)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // checkLocks requires that the command locks prints each field that the release printed, with the same type.
 func checkLocks(t *testing.T, release string) {
 	if _, err := os.Stat(release + "/locks.txt"); err != nil {
-		t.Skip("the release has no command locks")
+		t.Skip("the release has added no field")
 	}
 	var printed any
 	must(t, json.Unmarshal([]byte(run(t, ".", "leader-exporter", "locks", "--output=json")), &printed))

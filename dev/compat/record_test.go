@@ -15,7 +15,7 @@ const shippedFiles = `^((?:alerts|api|dashboards|deploy)/.*\.(?:ya?ml|json|alloy
 func record(t *testing.T, d deployment) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
-	must(t, os.CopyFS(folder, os.DirFS("testdata/next")))
+	must(t, os.CopyFS(folder, os.DirFS(next)))
 	var files string
 	for _, name := range lines(run(t, root, "git", "ls-files", "--cached", "--others", "--exclude-standard")) {
 		if _, err := os.Stat(filepath.Join(root, name)); err == nil && !strings.Contains(name, "/testdata/") &&

@@ -18,8 +18,8 @@ import (
 // releases returns the commits of the releases that have the guard, the latest first.
 func releases() []string {
 	return []string{
-		"7583868a", "1a5ee737", "3b4ecfdf", "a642dead", "fa648a8", "151add3", "b20a4c6", "a23ae78", "d6e2bae", "5bc919b",
-		"1969adb",
+		"386afcaa", "7583868a", "1a5ee737", "3b4ecfdf", "a642dead", "fa648a8", "151add3", "b20a4c6", "a23ae78", "d6e2bae",
+		"5bc919b", "1969adb",
 	}
 }
 

@@ -46,10 +46,8 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 		}
 		return files
 	}
-	released, err := os.ReadFile("../../compat/testdata/releases/7583868a/share.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	// Each line is FOLDER/share.txt:NAME.
+	released := host(t, "grep", "-r", "--include=share.txt", ".", "dev/compat/testdata/releases")
 	for _, machine := range [][2]string{{"amd64", "x86_64"}, {"arm64", "aarch64"}} {
 		if machine[0] != runtime.GOARCH && os.Getenv("ALL_PLATFORMS") == "" {
 			continue
@@ -60,9 +58,10 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 		if diff := cmp.Diff(inDeb, inRPM); diff != "" || len(inDeb) < 10 {
 			t.Errorf("%s (-deb +rpm):\n%s", machine[0], diff)
 		}
-		for name := range strings.FieldsSeq(string(released)) {
+		for line := range strings.FieldsSeq(released) {
+			record, name, _ := strings.Cut(line, ":")
 			if !slices.Contains(inDeb, "/usr/share/leader-exporter/"+name) {
-				t.Errorf("%s: the packages lack %s", machine[0], name)
+				t.Errorf("%s: the packages lack %s of %s", machine[0], name, record)
 			}
 		}
 		if out := host(t, "lintian", "--allow-root", "--fail-on=error,warning", deb); out != "" {
