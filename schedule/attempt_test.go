@@ -109,10 +109,7 @@ func TestOnlyLostTermsInterruptAJob(t *testing.T) {
 	defer func() { stop(); <-stopped }()
 	restart := func() { stop(); <-stopped; start() }
 	stepDown := func() { _ = r.elector.StepDown(t.Context(), 0) }
-	lose := func() {
-		execute(t, db, `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_database AS d ON d.oid = database
-			WHERE classid = 1886156915 AND objsubid = 2 AND datname = current_database()`)
-	}
+	lose := func() { loseLock(t, db) }
 	for i, end := range []func(){restart, stepDown, restart, stepDown, lose, lose} {
 		r.awaitThat(t, "the job runs", func() bool { return int(runs.Load()) > i })
 		if warnings := r.logs.With(keepsBeingInterrupted); len(warnings) > 0 {

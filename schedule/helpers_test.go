@@ -186,6 +186,13 @@ func addDue(t *testing.T, db *pgtest.DB, spec string, names ...string) {
 		SELECT '1886156915/1', unnest('{`+strings.Join(names, ",")+`}'::text[]), '`+spec+`', 'UTC', now()`)
 }
 
+// loseLock ends the session of the default election's leader.
+func loseLock(t *testing.T, db *pgtest.DB) {
+	t.Helper()
+	execute(t, db, `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_database AS d ON d.oid = database
+		WHERE classid = 1886156915 AND objsubid = 2 AND datname = current_database()`)
+}
+
 // proxyTo starts a proxy for the server, and returns it with the option that lets a pool use it.
 func proxyTo(t *testing.T, db *pgtest.DB) (*faultproxy.Proxy, func(*pgxpool.Config)) {
 	t.Helper()
