@@ -146,6 +146,49 @@ func TestStandbyWarnsOfTransactionPoolerBeforeItIsNeeded(t *testing.T) {
 	})
 }
 
+// R5: A taken lock is no recovery for a standby that knows that its pooler would not let it lead.
+func TestStandbyBehindUnfitPoolerLogsNoRecovery(t *testing.T) {
+	for name, repair := range map[string]leadertest.Pooler{
+		"session mode": leadertest.SessionPooler, "no pooler": leadertest.NoPooler,
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, server *leadertest.Server) {
+				const never = 1000 * interval // a leader's next check would go through the pooler
+				first := newReplica(t, server.Client("first").Pool(t), never).run(t)
+				synctest.Wait()
+				server.SetPooler(leadertest.TransactionPooler)
+				client := server.Client("b")
+				b := newReplica(t, client.Pool(t), interval).run(t)
+				requireRecoveries := func(want int) {
+					t.Helper()
+					time.Sleep(13*interval + interval/7)
+					if got := len(b.logs.With(succeedAgain)); got != want || len(b.logs.With("WARN")) == 0 {
+						t.Fatalf("%d recoveries, want a warning and %d; log %q", got, want, b.logs.With(""))
+					}
+				}
+				requireRecoveries(0)
+
+				server.SetPooler(repair)
+				b.pool.Reset()
+				first.stopped()
+				requireRecoveries(1)
+				b.requireLeader(t)
+
+				// After the repair, a taken lock counts again.
+				if err := b.StepDown(t.Context(), 2*interval); err != nil {
+					t.Fatal(err)
+				}
+				newReplica(t, server.Client("next").Pool(t), interval).run(t)
+				client.Cut()
+				requireRecoveries(1)
+				client.Heal()
+				requireRecoveries(2)
+				b.requireStandby(t)
+			})
+		})
+	}
+}
+
 // R25: After a failed probe of the pooler, the next one comes 12 intervals later.
 func TestFailedPoolerProbeIsRepeatedAfterTwelveIntervals(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
