@@ -70,7 +70,7 @@ func TestNewExplainsThatElectionsCannotShareRegistry(t *testing.T) {
 		for _, elections := range [][2]string{{"", "mail"}, {"mail", ""}} {
 			r := newReplica(t, pool, interval, inElection(elections[0]))
 			_, err := leader.New(leader.Config{Pool: pool, Registerer: r.registry, Election: elections[1]})
-			if err == nil || !strings.Contains(err.Error(), "must all have a Config.Election, or none") {
+			if err == nil || !strings.Contains(err.Error(), "prometheus.Gatherers; keep each Config.Election") {
 				t.Errorf("elections %q: %v", elections, err)
 			}
 		}
