@@ -52,6 +52,21 @@ func requireQuestions(t *testing.T, w *lockwatch.Watcher, server *pgserver.Serve
 	}
 }
 
+// The server writes the timeline in hexadecimal digits.
+func TestTimelineIsKnownAfterManyPromotions(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Cluster(t, pgserver.Options{})
+	for range 9 {
+		mustSucceed(t, server.Stop(pgserver.Fast))
+		mustSucceed(t, server.Demote())
+		mustSucceed(t, server.Start(t.Context()))
+		mustSucceed(t, server.Promote(t.Context()))
+	}
+
+	w, _ := watch(t, server.DSN("postgres"))
+	awaitTimeline(t, w, 10)
+}
+
 func TestPromotionRaisesTheTimeline(t *testing.T) {
 	t.Parallel()
 	first := loggingServer(t)
