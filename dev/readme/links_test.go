@@ -176,6 +176,8 @@ func TestLinksOfReleasesWork(t *testing.T) {
 		"install.md#scrape-it-with-prometheus", "background.md#size-the-pool", "configuration.md#connection-pool",
 		"high-availability.md#connection-string", "loops.md#give-long-jobs-more-time",
 		"loops.md#hand-over-during-a-deployment", "loops.md#in-kubernetes", "schedule.md#the-tables",
+		"runbooks/BackgroundLeaderMissing.md#roll-back-or-hand-over", "alert-reference.md#other-rule-evaluators",
+		"doctor.md#victoriametrics-and-other-stores",
 	} {
 		document, fragment, _ := strings.Cut("docs/"+link, "#")
 		if text, exists := texts[document]; !exists || fragment != "" && !anchors(text)[fragment] {
