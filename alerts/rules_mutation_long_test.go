@@ -140,6 +140,18 @@ func smallSuites(t *testing.T, alert string) (suites []smallSuite) {
 	return suites
 }
 
+// testFiles returns the promtool test files of an alert.
+func testFiles(tb testing.TB, alert string) []string {
+	tb.Helper()
+	files, err := filepath.Glob(filepath.Join("testdata", alert+"*.test.yaml"))
+	if err != nil || len(files) == 0 {
+		tb.Fatalf("no promtool tests of %s: %v", alert, err)
+	}
+	// start with the file that detects most mutants
+	slices.SortFunc(files, func(a, b string) int { return len(a) - len(b) })
+	return files
+}
+
 func writeMutants(t *testing.T, dir string, mutants []mutant, alive map[int]bool, withTexts bool) string {
 	t.Helper()
 	alert := mutants[0].rule.Alert

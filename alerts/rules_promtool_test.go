@@ -124,18 +124,6 @@ func parseAllRules(tb testing.TB, content string) (all []shippedRule) {
 	return all
 }
 
-// testFiles returns the promtool test files of an alert.
-func testFiles(tb testing.TB, alert string) []string {
-	tb.Helper()
-	files, err := filepath.Glob(filepath.Join("testdata", alert+"*.test.yaml"))
-	if err != nil || len(files) == 0 {
-		tb.Fatalf("no promtool tests of %s: %v", alert, err)
-	}
-	// start with the file that detects most mutants
-	slices.SortFunc(files, func(a, b string) int { return len(a) - len(b) })
-	return files
-}
-
 // This also detects misspelled names such as $label.
 func TestRulesAreValid(t *testing.T) {
 	t.Parallel()

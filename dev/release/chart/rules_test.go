@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/plexsphere/leader-exporter/alerts"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 )
 
 func renderRules(t *testing.T, args ...string) *monitoring.PrometheusRule {
@@ -116,5 +117,26 @@ func TestRulesHaveTheLabelsOfTheValues(t *testing.T) {
 	}
 	if got := encode(t, rules.Spec.Groups[last].Rules); got != "- alert: Mine\n  expr: up == 0\n" {
 		t.Errorf("the additional rules are\n%s", got)
+	}
+}
+
+// Helm and Prometheus share the syntax of their templates. The manual's line includes the rules unchanged. As a
+// template of their own, they must make Helm fail, and not lose their texts silently.
+func TestOwnChartIncludesTheRulesUnchanged(t *testing.T) {
+	t.Parallel()
+	const file = "background-leader.prometheusrule.yaml"
+	const line = `{{ .Files.Get "` + file + `" }}`
+	manual.Page(t, line)
+
+	rules := generate(t, alerts.Params{Format: alerts.FormatPrometheusRule})
+	own := t.TempDir()
+	writeIn(t, own, "Chart.yaml", "{apiVersion: v2, name: own, version: 1.0.0}")
+	writeIn(t, own, file, rules)
+	writeIn(t, own, "templates/rules.yaml", line)
+	requireRules(t, find[*monitoring.PrometheusRule](t, template(t, "own", own)).Spec, alerts.Params{})
+
+	writeIn(t, own, "templates/rules.yaml", rules)
+	if out, _, err := helm(t, "template", "own", own); err == nil {
+		t.Errorf("Helm accepts the rules as a template, and prints\n%s", out)
 	}
 }
