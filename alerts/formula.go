@@ -43,7 +43,7 @@ const (
 	minutes formula = "max(60 CI, 5 S)"
 )
 
-// namedFormulas returns the formulas that expressions and texts can name. See [alert].
+// namedFormulas returns the formulas that expressions and texts can name. See texts/README.md.
 func (a alert) namedFormulas() map[string]formula {
 	return map[string]formula{
 		"for":        a.wait,
