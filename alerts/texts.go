@@ -50,7 +50,6 @@ func matcherVariables(p Params, text string) string {
 	commands := map[string]string{
 		"$ofDeployment":  matchers(p, "", p.GroupBy),
 		"$ofTarget":      matchers(p, "", p.GroupBy, "target"),
-		"$ofDatabase":    matchers(p, "", p.GroupBy, anyDatabase),
 		"$ofLoop":        matchers(p, "", p.GroupBy, "loop"),
 		"$ofElection":    matchers(p, "", election),
 		"$ofLock":        matchers(p, lock, election, anyDatabase),

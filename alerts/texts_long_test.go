@@ -40,7 +40,7 @@ func TestLongTextsNameTheCulpritOnVmalert(t *testing.T) {
 	}
 
 	t.Parallel()
-	incidents := slices.DeleteFunc(slices.Concat(wrongLeaders(), outages()), func(i incident) bool {
+	incidents := slices.DeleteFunc(allIncidents(), func(i incident) bool {
 		return strings.Contains(fmt.Sprint(i.series), "stale") // the text format has no staleness marker
 	})
 	end := time.Now().Add(-time.Hour).Truncate(time.Minute)

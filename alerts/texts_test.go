@@ -22,6 +22,18 @@ func (i incident) text() string {
 	return strings.Replace(i.description, "$name", "deployment "+i.name, 1)
 }
 
+// moreLabels returns the labels that the alert must have because its description names them.
+func (i incident) moreLabels() string {
+	switch {
+	case strings.Contains(i.description, "in database app"):
+		return ", datname: app"
+	case strings.Contains(i.description, "election mail"):
+		return ", election: mail"
+	default:
+		return ""
+	}
+}
+
 // lastSamples has the last values of a series, where "_" is a missing sample, and "stale" a staleness marker. All
 // earlier values equal the first.
 type lastSamples struct{ metric, labels, values string }
@@ -140,6 +152,63 @@ func outages() []incident {
 	}
 }
 
+// serverWith returns the series of a target with one lock. Without a reason for failed polls, the lock has a leader.
+func serverWith(target, lock, reason, failures string) []lastSamples {
+	server := fmt.Sprintf(`instance="x",target=%q`, target)
+	lock = server + `,lock="background-leader",` + lock
+	terms := lastSamples{"leader_lock_terms_total", lock, "1"}
+	if reason == "" {
+		return []lastSamples{terms, {"leader_lock_up", server, "1"}, {"leader_lock_led", lock, "1"}}
+	}
+
+	return []lastSamples{
+		terms,
+		{"leader_lock_up", server, "0"},
+		{"leader_exporter_poll_failures_total", server + `,reason="` + reason + `"`, failures},
+	}
+}
+
+// partialOutages are the incidents in which the text must describe its own servers, and not one that fails more often.
+func partialOutages() []incident {
+	const (
+		app, mail  = `datname="app"`, `datname="app",election="mail"`
+		inDatabase = "For at least 2m, no leader has been seen in database app of $name."
+		inElection = "For at least 2m, no leader has been seen for $name, election mail. Replicas that Prometheus scrapes: 1."
+		refused    = " The exporter cannot ask the database (reason: auth)."
+	)
+
+	down := func(target, lock string) []lastSamples { return serverWith(target, lock, "auth", "0 1 2") }
+	outage := func(name, description string, series ...[]lastSamples) incident {
+		healthy := serverWith("main", `datname="shop"`, "", "")
+		neverReached := serverWith("eu-1", "", "connect", "0 50 100")[1:]
+
+		return incident{name, "BackgroundLeaderMissing", slices.Concat(append(series, healthy, neverReached)...), description}
+	}
+
+	var many []lastSamples
+	for n := range 12 {
+		many = append(many, down(fmt.Sprint(strings.Repeat("long.", 40), n), app)...)
+	}
+
+	replica := []lastSamples{claimOf("a", "0", `election="mail"`)}
+	restarted := down("old", mail)
+	restarted[0].values = "1" + strings.Repeat(" _", 10)
+	moved := serverWith("old", mail, "connect", "0 50 100")
+	moved[0] = restarted[0]
+
+	return []incident{
+		outage("a target whose name is a pattern", inDatabase+refused, down("eu.1", app)),
+		outage("two targets with odd names", inDatabase+refused, down(`a(["\`, app), down("*|%s{2}^$", app)),
+		outage("too many targets for a pattern", inDatabase+refused, many),
+		outage("an election with its own server", inElection+refused, replica, down("mail", mail)),
+		outage("its exporter has restarted", inElection+refused, replica, restarted),
+		outage("it has left another server", inElection+refused, replica, moved, down("new", mail)),
+		outage("its server is unknown", inElection+" The exporter cannot ask the database (reason: connect).", replica),
+	}
+}
+
+func allIncidents() []incident { return slices.Concat(wrongLeaders(), outages(), partialOutages()) }
+
 func TestTextsNameTheCulprit(t *testing.T) {
 	t.Parallel()
 	runTests(t, ruleFile(t, describingRules(t)), incidentTests())
@@ -163,7 +232,7 @@ func incidentTests() string {
 	var file strings.Builder
 	fmt.Fprintf(&file, "rule_files: [%s]\ntests:\n", shipped)
 
-	for _, i := range slices.Concat(wrongLeaders(), outages()) {
+	for _, i := range allIncidents() {
 		fmt.Fprintf(&file, "  - name: %s\n    interval: 1m\n    input_series:\n", i.name)
 		for _, s := range i.series {
 			fmt.Fprintf(&file, "      - {series: %q, values: %q}\n", s.name(i.name), strings.Join(s.all(), " "))
@@ -172,8 +241,8 @@ func incidentTests() string {
 		fmt.Fprintf(&file, `    alert_rule_test:
       - eval_time: %dm
         alertname: %s
-        exp_alerts: [{exp_labels: {severity: critical, deployment: %q}, exp_annotations: {description: %q}}]
-`, lastMinute, i.alert, i.name, i.text())
+        exp_alerts: [{exp_labels: {severity: critical, deployment: %q%s}, exp_annotations: {description: %q}}]
+`, lastMinute, i.alert, i.name, i.moreLabels(), i.text())
 	}
 
 	return file.String()

@@ -89,7 +89,7 @@ func TestGeneratedFileReplacesTheRules(t *testing.T) {
 		rules := renderRules(t, "--set-file=prometheusRule.file="+write(t, generate(t, p)))
 		p.Format = ""
 		got := requireRules(t, rules.Spec, p)
-		if label == "namespace" && got != "" || label == "cluster" && !strings.Contains(got, "{cluster=%[2]q,app=%[3]q,") {
+		if label == "namespace" && got != "" || label == "cluster" && !strings.Contains(got, "`cluster=%q,app=%q,") {
 			t.Errorf("grouped by %s, the alerts have the label namespace: %q", label, got)
 		}
 	}

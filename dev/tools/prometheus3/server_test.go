@@ -29,6 +29,7 @@ const (
 type server struct {
 	parser parser.Parser
 	input  *promqltest.LazyLoader
+	data   *countingStorage // what the queries read
 	engine *promql.Engine
 	query  rules.QueryFunc
 	groups []*rules.Group
@@ -55,7 +56,8 @@ func newServer(t testing.TB, file testFile, c testCase) *server {
 		EnableAtModifier: true, EnableNegativeOffset: true, Parser: s.parser,
 		NoStepSubqueryIntervalFn: func(int64) int64 { return time.Duration(file.EvaluationInterval).Milliseconds() },
 	})
-	s.query = rules.EngineQueryFunc(s.engine, s.input.Storage())
+	s.data = &countingStorage{Queryable: s.input.Storage()}
+	s.query = rules.EngineQueryFunc(s.engine, s.data)
 	for _, name := range file.RuleFiles {
 		s.loadRules(t, name, time.Duration(file.EvaluationInterval))
 	}

@@ -48,19 +48,26 @@ $(POD_NAMESPACE) for ${POD_NAMESPACE}, because Flux would replace the latter in 
 {{- /*
 A template for Prometheus that finds the namespace of an alert, given the labels that identify a deployment. It takes
 that of the exporter that the alert names, else of the deployment's replicas, else of its exporter. The rules remember a
-vanished deployment for 6h.
+vanished deployment for 6h. An alert about one target or database first looks for that, so that hundreds of them do not
+each read all targets.
 */}}
 {{- define "leader-exporter.namespaceOfAlert" -}}
 {{- $matchers := list }}
-{{- $values := `(or $labels.instance "")` }}
-{{- range $i, $label := . }}
-{{- $matchers = append $matchers (printf "%s=%%[%d]q" $label (add $i 2)) }}
-{{- $values = printf `%s (or $labels.%s "")` $values $label }}
+{{- $values := "" }}
+{{- range . }}
+{{- $matchers = append $matchers (print . "=%q") }}
+{{- $values = printf `%s (or $labels.%s "")` $values . }}
 {{- end }}
-{{- $query := "last_over_time(leader_lock_up{instance=%[1]q}[5m])" }}
-{{- range list "plexsphere_background_leader" "leader_lock_up" }}
-{{- $query = printf `%s or on () last_over_time(%s{%s,namespace!=""}[6h])` $query . (join "," $matchers) }}
-{{- end }}
-{{- printf "{{ with printf `%s` %s | query }}" $query $values }}
+{{- printf "{{ $of := printf `%s,namespace!=\"\"`%s }}" (join "," $matchers) $values }}
+{{- /* The template's "or" runs no query after the first that has a result. */}}
+{{- "{{ with or" }}
+{{- " (and $labels.instance" }}
+{{- " (printf `last_over_time(leader_lock_up{instance=%q}[5m])` $labels.instance | query))" }}
+{{- " (printf `last_over_time(plexsphere_background_leader{%s}[6h])` $of | query)" }}
+{{- " (and $labels.target" }}
+{{- " (printf `last_over_time(leader_lock_up{%s,target=%q}[6h])` $of $labels.target | query))" }}
+{{- " (and $labels.datname" }}
+{{- " (printf `last_over_time(leader_lock_terms_total{%s,datname=%q}[6h])` $of $labels.datname | query))" }}
+{{- " (printf `last_over_time(leader_lock_up{%s}[6h])` $of | query) }}" }}
 {{- `{{ . | sortByLabel "namespace" | first | label "namespace" }}{{ end }}` }}
 {{- end }}
