@@ -48,6 +48,21 @@ tests:
 	runTests(t, mustRules(t, alerts.Params{GroupBy: []string{"ago", "election", "handover", "kind", "witness"}}), tests)
 }
 
+func TestOldTimelineGivesWayToGroupBy(t *testing.T) {
+	t.Parallel()
+	const alert, labels = "BackgroundLeaderOnOldPrimary", `{old_timeline="mine", instance="x", lock="background-leader"}`
+	out := firingAlerts(t, rulesFor(t, alerts.Params{GroupBy: []string{"old_timeline"}}, alert), alert, `
+      - {series: 'leader_lock_timeline`+labels+`', values: 2 1x20}
+      - {series: 'leader_lock_held`+labels+`', values: 1x20}
+`)
+
+	for _, want := range []string{`exported_old_timeline="1"`, "of old_timeline mine", "timeline 1.", "exporter is x."} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no %q in\n%s", want, out)
+		}
+	}
+}
+
 // The query that names a database must not find one of another namespace, or one that the selector leaves out.
 func TestPageNamesTheDatabaseWithOtherLabels(t *testing.T) {
 	t.Parallel()

@@ -25,6 +25,8 @@ func (i incident) text() string {
 // moreLabels returns the labels that the alert must have because its description names them.
 func (i incident) moreLabels() string {
 	switch {
+	case strings.Contains(i.description, "old primary"):
+		return `, target: main, datname: app, system_identifier: "7", old_timeline: "2"`
 	case strings.Contains(i.description, "in database app"):
 		return ", datname: app"
 	case strings.Contains(i.description, "election mail"):
@@ -207,7 +209,19 @@ func partialOutages() []incident {
 	}
 }
 
-func allIncidents() []incident { return slices.Concat(wrongLeaders(), outages(), partialOutages()) }
+func returnedPrimary() incident {
+	return incident{
+		"an old primary", "BackgroundLeaderOnOldPrimary",
+		[]lastSamples{lockMetric("held", "1"), lockMetric("timeline", "3 2 2 2 2", `system_identifier="7"`)},
+		"For at least 3m, the lock of $name has been held on an old primary: target main, database app, timeline 2. " +
+			"Writes on either primary can be lost. Its exporter is x. Timeline 3 was seen by exporter x. " +
+			"This alert ends six hours after the newer primary was last seen, even if nothing was repaired.",
+	}
+}
+
+func allIncidents() []incident {
+	return append(slices.Concat(wrongLeaders(), outages(), partialOutages()), returnedPrimary())
+}
 
 func TestTextsNameTheCulprit(t *testing.T) {
 	t.Parallel()

@@ -48,7 +48,9 @@ func (r *run) startMonitor(t *testing.T) error {
 		return err
 	}
 	rules, err := alerts.Rules(alerts.Params{
-		CheckInterval: checkInterval, ScrapeInterval: scrapeInterval, EvaluationInterval: scrapeInterval,
+		CheckInterval:      checkInterval,
+		ScrapeInterval:     max(scrapeInterval, r.rulesInterval),
+		EvaluationInterval: scrapeInterval,
 	})
 	if err != nil {
 		return err

@@ -140,11 +140,13 @@ func call(ctx context.Context, method, url, body string) (status int, answer str
 
 // query runs a query on the node itself and scans its single row.
 func (n *Node) query(ctx context.Context, sql string, result ...any) error {
-	return query(ctx, n.DSN(), sql, result...)
+	return query(ctx, dsn("127.0.0.1:"+strconv.Itoa(n.Port), "postgres"), sql, result...)
 }
 
-// DSN returns the connection string of the node itself.
-func (n *Node) DSN() string { return dsn("127.0.0.1:"+strconv.Itoa(n.Port), "postgres") }
+// DSN returns the connection string of the node's Unix socket, on which the server reports no address.
+func (n *Node) DSN() string {
+	return fmt.Sprintf("host=%s port=%d user=postgres dbname=postgres", n.cluster.folder, n.Port)
+}
 
 func query(ctx context.Context, dsn, sql string, result ...any) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)

@@ -28,7 +28,8 @@ type run struct {
 	deployments []*deployment
 	prometheus  string // address
 
-	watchesEachNode bool // for the first deployment, Prometheus scrapes an exporter on each node instead
+	watchesEachNode bool          // for the first deployment, Prometheus scrapes an exporter on each node instead
+	rulesInterval   time.Duration // the scrape interval that the rules are made for, if it exceeds the real one
 }
 
 // After each fault of a failover cluster, a replica leads and its job succeeds soon, no late

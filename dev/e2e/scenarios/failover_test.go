@@ -20,7 +20,9 @@ func returningPrimary() scenario {
 		name: "returned", ownServer: true, weight: 2,
 		alerts: []expected{{
 			alert, "critical",
-			map[string]string{"target": "returned", "datname": "returned", "system_identifier": "*", "server_addr": "*"},
+			map[string]string{
+				"target": "returned", "datname": "returned", "system_identifier": "*", "server_addr": "*", "old_timeline": "1",
+			},
 			"The leader of deployment returned works on an old primary.",
 			"For at least 8s, the lock of deployment returned has been held on an old primary: server 127.0.0.1:",
 		}},
