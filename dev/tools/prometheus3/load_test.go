@@ -2,6 +2,7 @@ package prometheus3
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -123,4 +124,67 @@ func (s *server) samplesOf(b *testing.B, expr string, at time.Duration) float64 
 		b.Logf("%8d %+v %.60s", query.Stats().Samples.TotalSamples, query.Stats().Samples.SamplesRead, expr)
 	}
 	return float64(query.Stats().Samples.TotalSamples)
+}
+
+// withoutLeader changes the end of [deployment]: during the [outage], the lock is free, and no replica can log in.
+func withoutLeader(b *testing.B) testCase {
+	const before, after = int((history - outage) / scrape), int(outage / scrape)
+
+	c := deployment()
+	for i, input := range c.Input {
+		var first, step int
+		if _, err := fmt.Sscanf(input.Values, "%d+%dx", &first, &step); err != nil {
+			b.Fatal(err)
+		}
+
+		end := fmt.Sprintf("%dx%d", first+before*step, after)
+		switch name, _, _ := strings.Cut(strings.TrimPrefix(input.Series, "plexsphere_background_"), "{"); name {
+		case "leader_clock_timestamp_seconds":
+			continue
+		case "leader", "leader_lock_held", "leader_lock_led":
+			end = fmt.Sprint("0x", after)
+		case "leader_failed_attempts_total":
+			end = fmt.Sprint("0+3x", after)
+		case "leader_lock_holder_info", "leader_lock_holder_heartbeat_age_seconds", "leader_lock_term_age_seconds":
+			end = "stale"
+		}
+		c.Input[i].Values = fmt.Sprintf("%d+%dx%d %s", first, step, before, end)
+	}
+
+	return c
+}
+
+// BenchmarkDeployments reports the whole CPU time of the shipped rules for many deployments: that of the expressions,
+// of the alerts' texts, and of storing the results.
+func BenchmarkDeployments(b *testing.B) {
+	for _, size := range []int{1, 100, 1000} {
+		b.Run(fmt.Sprint(size, "/healthy"), func(b *testing.B) { measureCopies(b, deployment(), size, 0) })
+		b.Run(fmt.Sprint(size, "/leaderless"), func(b *testing.B) { measureCopies(b, withoutLeader(b), size, size) })
+	}
+}
+
+func measureCopies(b *testing.B, one testCase, size, wantPages int) {
+	s := newServer(b, testFile{RuleFiles: []string{shippedRules}, EvaluationInterval: model.Duration(time.Minute)}, one)
+	s.data.Queryable = copies(s.input.Storage(), size)
+	s.store(b, model.Duration(history))
+
+	paging := s.groups[0]
+	evaluateGroup(b, paging, model.Duration(history-outage/2)) // the wait begins
+
+	var perMinute, pages float64
+	for b.Loop() {
+		for _, group := range s.groups {
+			took := cpuTime(b, func() { evaluateGroup(b, group, model.Duration(history)) }).Seconds()
+			perMinute += took / group.Interval().Minutes()
+			if group == paging {
+				pages += took
+			}
+		}
+	}
+
+	if got := len(s.firing("BackgroundLeaderMissing")); got != wantPages {
+		b.Fatalf("%d pages, want %d", got, wantPages)
+	}
+	b.ReportMetric(1000*perMinute/float64(b.N), "cpu-ms/min")
+	b.ReportMetric(1000*pages/float64(b.N), "paging-cpu-ms/evaluation")
 }

@@ -104,11 +104,16 @@ func (s *server) evaluate(t testing.TB, now model.Duration) {
 		if *ownIntervals && time.Duration(now)%group.Interval() != 0 {
 			continue
 		}
-		group.Eval(t.Context(), timeOf(now))
-		for _, rule := range group.Rules() {
-			if err := rule.LastError(); err != nil {
-				t.Fatalf("%s at %s: %v", rule.Name(), now, err)
-			}
+		evaluateGroup(t, group, now)
+	}
+}
+
+func evaluateGroup(t testing.TB, group *rules.Group, now model.Duration) {
+	t.Helper()
+	group.Eval(t.Context(), timeOf(now))
+	for _, rule := range group.Rules() {
+		if err := rule.LastError(); err != nil {
+			t.Fatalf("%s at %s: %v", rule.Name(), now, err)
 		}
 	}
 }
