@@ -87,7 +87,7 @@ func deployment() testCase {
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
 		"today":    shippedRules,
-		"7583868a": releasedRules,
+		"386afcaa": releasedRules,
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())

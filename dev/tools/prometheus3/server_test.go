@@ -22,7 +22,7 @@ import (
 // The rule files of today and of the last release.
 const (
 	shippedRules  = "../../../deploy/prometheus/background-leader.rules.yaml"
-	releasedRules = "../../compat/testdata/releases/7583868a/rules.yaml"
+	releasedRules = "../../compat/testdata/releases/386afcaa/rules.yaml"
 )
 
 // server has the storage, the query engine and the rules of one test case.
