@@ -11,7 +11,7 @@ import (
 
 // `make test-long` finds its tests by their names. One with another name would never run.
 func TestEachLongTestIsRunByTheMakefile(t *testing.T) {
-	isLong := regexp.MustCompile(`^Test(Fault|Cost|Chaos|Soak|HA|Load|Pages|Episodes|Packaged|Compat|Long)`)
+	isLong := regexp.MustCompile(`^Test(Fault|Cost|Chaos|Soak|HA|Load|Pages|Episodes|Clusters|Packaged|Compat|Long)`)
 	declared := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 	err := filepath.WalkDir(root, func(path string, entry os.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, "_test.go") {
