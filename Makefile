@@ -18,7 +18,7 @@ TIMED = dev/tools/timed.sh $@
 # "make test-strict" leaves out the two folders of dev that take minutes to compile.
 DEV_QUICK = $(patsubst dev/%/,./%/...,$(filter-out dev/bench/ dev/release/ dev/tools/,$(wildcard dev/*/)))
 
-include dev/tests.mk dev/plugin.mk dev/release/release.mk
+include dev/tests.mk dev/tools/thanos/thanos.mk dev/plugin.mk dev/release/release.mk
 
 .DEFAULT_GOAL := help
 
