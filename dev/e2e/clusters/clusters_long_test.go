@@ -71,6 +71,8 @@ func (r recipe) test(t *testing.T) {
 		"old-primary": {"BackgroundLeaderOnOldPrimary firing"},
 	}
 	c.pager.await(t, want)
+	c.await(t, `ALERTS{deployment="two-leaders"}`) // the dashboards read it
+	c.awaitHealthyRules(t)
 	for name, address := range all["two-leaders"].addresses {
 		if text := c.pager.description("two-leaders"); !strings.Contains(text, address) {
 			t.Errorf("the page does not name the leader in %s: %s", name, text)

@@ -83,3 +83,13 @@ func (c *central) await(t *testing.T, query string) {
 		return strings.Contains(answer, `"result":[{`), fmt.Sprint(answer, err)
 	})
 }
+
+// awaitHealthyRules also covers the tickets. A rule fails if it expects one series where a pair sends two.
+func (c *central) awaitHealthyRules(t *testing.T) {
+	t.Helper()
+	eventually(t, "no rule fails", func() (bool, string) {
+		rules, err := stack.Fetch(t.Context(), c.addresses["9090"], "/api/v1/rules")
+		failures := regexp.MustCompile(`"lastError":"[^"].{0,300}`).FindAllString(rules, -1)
+		return strings.Contains(rules, `"health":"ok"`) && failures == nil, fmt.Sprint(failures, err)
+	})
+}
