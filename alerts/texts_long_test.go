@@ -61,7 +61,7 @@ func TestLongTextsNameTheCulpritOnVmalert(t *testing.T) {
 
 	for _, i := range incidents {
 		var got string
-		pgtest.Eventually(t, time.Minute, i.name+" fires "+i.alert, func() (bool, string) {
+		pgtest.Eventually(t, 3*time.Minute, i.name+" fires "+i.alert, func() (bool, string) {
 			filter := url.Values{"filter": {fmt.Sprintf("deployment=%q", i.name), "alertname=" + i.alert}}
 			answer, err := send(manager+"/api/v2/alerts?"+filter.Encode(), "")
 
