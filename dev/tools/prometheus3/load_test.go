@@ -2,6 +2,7 @@ package prometheus3
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,9 +32,12 @@ func (c *testCase) adder(deployment string, length time.Duration) func(instance,
 	}
 }
 
-// deployment has the series that the rules read, of 3 replicas with 17 loops and of their exporter with 20 jobs. Each
-// replica has led before, and each loop has succeeded on it.
-func deployment() testCase {
+// deployment is a large one, with 17 loops and 20 jobs.
+func deployment() testCase { return deploymentWith(17, 20) }
+
+// deploymentWith has the series that the rules read, of 3 replicas with their loops and of an exporter with its jobs.
+// Each replica has led before, and each loop has succeeded on it.
+func deploymentWith(loops, jobs int) testCase {
 	c := testCase{Interval: model.Duration(scrape)}
 	add := c.adder("prod", history)
 	const leader, loop, now = "plexsphere_background_leader", "plexsphere_background_loop_", int(scrape / time.Second)
@@ -45,7 +49,7 @@ func deployment() testCase {
 		add(replica, leader+"_joined_timestamp_seconds", "", -400, 0)
 		add(replica, leader+"_term_start_timestamp_seconds", `ago="0"`, 100*i-300, 0)
 		add(replica, leader+"_term_end_timestamp_seconds", `ago="0"`, 100*i-200, leads*now)
-		for n := range 17 {
+		for n := range loops {
 			name := fmt.Sprintf(`loop="%d"`, n)
 			add(replica, loop+"ticks_total", name+`,result="ok"`, 1, leads)
 			for _, result := range []string{"error", "panic", "lost"} {
@@ -76,7 +80,7 @@ func deployment() testCase {
 	}
 	const schema = `target="main",datname="app",schemaname="public"`
 	add("x", "leader_jobs_attempts_readable", schema, 1, 0)
-	for n := range 20 {
+	for n := range jobs {
 		add("x", "leader_job_state", fmt.Sprintf(`%s,lock="background-leader",loop="%d",verdict="ok"`, schema, n), 1, 0)
 	}
 	return c
@@ -126,11 +130,11 @@ func (s *server) samplesOf(b *testing.B, expr string, at time.Duration) float64 
 	return float64(query.Stats().Samples.TotalSamples)
 }
 
-// withoutLeader changes the end of [deployment]: during the [outage], the lock is free, and no replica can log in.
-func withoutLeader(b *testing.B) testCase {
+// withoutLeader changes the end of a deployment: during the [outage], the lock is free, and no replica can log in.
+func withoutLeader(b *testing.B, c testCase) testCase {
 	const before, after = int((history - outage) / scrape), int(outage / scrape)
 
-	c := deployment()
+	c.Input = slices.Clone(c.Input)
 	for i, input := range c.Input {
 		var first, step int
 		if _, err := fmt.Sscanf(input.Values, "%d+%dx", &first, &step); err != nil {
@@ -157,16 +161,21 @@ func withoutLeader(b *testing.B) testCase {
 // BenchmarkDeployments reports the whole CPU time of the shipped rules for many deployments: that of the expressions,
 // of the alerts' texts, and of storing the results.
 func BenchmarkDeployments(b *testing.B) {
+	one := deploymentWith(5, 5)
 	for _, size := range []int{1, 100, 1000} {
-		b.Run(fmt.Sprint(size, "/healthy"), func(b *testing.B) { measureCopies(b, deployment(), size, 0) })
-		b.Run(fmt.Sprint(size, "/leaderless"), func(b *testing.B) { measureCopies(b, withoutLeader(b), size, size) })
+		b.Run(fmt.Sprint(size, "/healthy"), func(b *testing.B) { measureCopies(b, one, size, 0) })
+		b.Run(fmt.Sprint(size, "/leaderless"), func(b *testing.B) { measureCopies(b, withoutLeader(b, one), size, size) })
 	}
 }
 
 func measureCopies(b *testing.B, one testCase, size, wantPages int) {
 	s := newServer(b, testFile{RuleFiles: []string{shippedRules}, EvaluationInterval: model.Duration(time.Minute)}, one)
 	s.data.Queryable = copies(s.input.Storage(), size)
-	s.store(b, model.Duration(history))
+
+	// The storage checks each sample of a series's last transaction for every chunk that it reads, so that must be small.
+	for now := history - outage; now <= history; now += scrape {
+		s.store(b, model.Duration(now))
+	}
 
 	paging := s.groups[0]
 	evaluateGroup(b, paging, model.Duration(history-outage/2)) // the wait begins

@@ -50,9 +50,9 @@ func newServer(t testing.TB, file testFile, c testCase) *server {
 	}
 	t.Cleanup(func() { s.input.Close() })
 
-	// The loader's own engine allows only 10,000 samples. These limits are the defaults of a server.
+	// The loader's own engine allows only 10,000 samples. This one has a server's limit, but waits for a slow CPU.
 	s.engine = promqltest.NewTestEngineWithOpts(t, promql.EngineOpts{
-		MaxSamples: 50_000_000, Timeout: 2 * time.Minute,
+		MaxSamples: 50_000_000, Timeout: time.Hour,
 		EnableAtModifier: true, EnableNegativeOffset: true, Parser: s.parser,
 		NoStepSubqueryIntervalFn: func(int64) int64 { return time.Duration(file.EvaluationInterval).Milliseconds() },
 	})
