@@ -70,6 +70,14 @@ func mutingRows() []row {
 		{"future silence", "yes yes 0", "", func(s *setup) { s.silence("pending", prod) }},
 		{"other silence", "yes yes 0", "", func(s *setup) { s.silence("active", `deployment=~"pro|test"`) }},
 	}, from(onlyExporter, []row{
+		{"silenced namespace of a database", "no no 1", "silence", func(s *setup) {
+			for i := range s.rules {
+				s.rules[i].Labels = s.rules[i].Labels.Clone()
+				s.rules[i].Labels["namespace"] = "{{ with $labels.datname }}" + chartTemplateEnd
+			}
+			s.lock(appLock+`datname="mail" namespace="mail"`, 1)
+			s.silence("active", `namespace="mail"`)
+		}},
 		{"silenced database", "no no 1", "silence", func(s *setup) {
 			s.lock(appLock+`datname="mail"`, 1)
 			s.silence("active", `datname="mail"`)
