@@ -157,7 +157,6 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 			{"the lock is no longer watched", "[]", "[" + second + "]", "", []string{"removed no longer watched"}, 0},
 		} {
 			exporterAnswers.set(step.locks, step.terms)
-			events, frames = nil, 0
 			wait := cmp.Or(step.wait, 3*exporter.PollInterval)
 			time.Sleep(wait)
 			synctest.Wait()
@@ -170,6 +169,7 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 			if beats := int(wait / heartbeat); frames < beats-1 || frames > beats+2 {
 				t.Errorf("%s: %d frames of the current state in %v; want one per change and per heartbeat", step.name, frames, wait)
 			}
+			events, frames = nil, 0 // only now, because the streams begin to send before the first step
 		}
 		cancel()
 		streams.Wait()
