@@ -81,6 +81,9 @@ func TestCommandCanLeaveAProcess(t *testing.T) {
 
 // That includes the processes that the command has started.
 func TestCommandIsKilledWhenTheExporterStops(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Fatal(err) // or the test would wait for the command forever
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	pipe := filepath.Join(t.TempDir(), "pid")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
