@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-const shippedFiles = `^((?:alerts|api|dashboards|deploy)/.*\.(?:ya?ml|json|alloy|md)|docs/runbooks/.*|examples/.*\.py)$`
+const shippedFiles = `^((?:alerts|api|dashboards|deploy)/.*\.(?:ya?ml|json|alloy)|deploy/.*\.md|` +
+	`docs/runbooks/.*|examples/.*\.py)$`
 
 // record writes what the checkout offers into a new folder.
 func record(t *testing.T, d deployment) (folder string) {
