@@ -96,7 +96,12 @@ func (b *bench) reportTable(name string) error {
 }
 
 // buildExporters builds the exporter of the checkout, and that of the earlier release.
-func (b *bench) buildExporters(ctx context.Context) error {
+func (b *bench) buildExporters(ctx context.Context) (err error) {
+	if b.plan.release == "" {
+		if b.plan.release, err = build.NewestRelease(ctx); err != nil {
+			return err
+		}
+	}
 	b.logf("building the exporter, and that of %s", b.plan.release)
 	b.exporter, b.released = filepath.Join(b.folder, ours), filepath.Join(b.folder, "released")
 	if err := os.Mkdir(b.released, 0o700); err != nil {
@@ -124,6 +129,9 @@ func (b *bench) logf(format string, args ...any) {
 
 // add adds a row to the table. It fails if a measurement has no samples.
 func (b *bench) add(r row) error {
+	if r.alternative == released {
+		r.alternative = releasePrefix + b.plan.release
+	}
 	if len(r.ours) == 0 || r.alternative != "" && len(r.theirs) == 0 {
 		return fmt.Errorf("%s, compared with %q: no samples", r.what, r.alternative)
 	}

@@ -50,7 +50,7 @@ func (b *bench) busyHolder(ctx context.Context) error {
 	}
 	return b.add(row{
 		what: "CPU time per minute, a holder that sends 100 statements a second, 0 locks", unit: "ms",
-		ours: cpu[ours], alternative: "release " + b.plan.release, theirs: cpu[released],
+		ours: cpu[ours], alternative: released, theirs: cpu[released],
 		maxRatio: 1.1,
 	})
 }

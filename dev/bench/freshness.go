@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"strings"
 	"time"
 )
 
@@ -67,10 +66,9 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 
 func (b *bench) addCPU(cpu map[watcher]samples) error {
 	add := func(every time.Duration, alternative string, maxRatio float64) error {
-		label := strings.Replace(alternative, released, "release "+b.plan.release, 1)
 		return b.add(row{
 			what: fmt.Sprint("CPU time per minute, polling every ", every), unit: "ms", maxRatio: maxRatio,
-			ours: cpu[watcher{ours, every}], alternative: label, theirs: cpu[watcher{alternative, every}],
+			ours: cpu[watcher{ours, every}], alternative: alternative, theirs: cpu[watcher{alternative, every}],
 		})
 	}
 	return cmp.Or(

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/perf/benchfmt"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
 
 // goBenchmarks runs the Go benchmarks of a package. It returns their results by name and unit, with times in seconds.
@@ -84,16 +86,20 @@ func measureElector(ctx context.Context, b *bench) error {
 	)
 }
 
-// measureRules compares what the shipped alert rules cost Prometheus with those of an earlier release.
+// measureRules compares what the shipped alert rules cost Prometheus with those of the newest release.
 func measureRules(ctx context.Context, b *bench) error {
+	newest, err := build.NewestRelease(ctx)
+	if err != nil {
+		return err
+	}
 	found, err := b.goBenchmarks(ctx, "dev/tools/prometheus3", "^BenchmarkRules$")
 	if err != nil {
 		return err
 	}
 	add := func(what, unit, metric string, maxRatio float64) error {
 		return b.add(row{
-			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], alternative: released,
-			theirs: found[[2]string{"Rules/" + releaseCommit, metric}], maxRatio: maxRatio,
+			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], alternative: releasePrefix + newest,
+			theirs: found[[2]string{"Rules/released", metric}], maxRatio: maxRatio,
 		})
 	}
 	return cmp.Or(

@@ -44,14 +44,14 @@ type plan struct {
 	window    time.Duration // how long to measure the CPU time of standbys
 	lossPoll  time.Duration // poll interval while the leader is lost
 	benchTime string        // -benchtime of the Go benchmarks
-	release   string        // the commit to compare with
+	release   string        // the commit to compare with; empty means the newest release
 }
 
 func fullPlan() plan {
 	return plan{
 		rounds: 3, scrapes: 500, scraping: 2 * time.Second, minute: time.Minute, latency: 17 * time.Second,
 		locks: 100_000, manyLocks: 1_000_000, losses: 9, targets: 500, standbys: 300,
-		window: 10 * time.Second, benchTime: "300ms", lossPoll: time.Second, release: releaseCommit,
+		window: 10 * time.Second, benchTime: "300ms", lossPoll: time.Second,
 		terms: 100_000, views: 10, refresh: 2 * time.Second,
 	}
 }
@@ -103,7 +103,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		"comma-separated `list` of parts to run: "+strings.Join(names(), ", ")+" (default all)")
 	update := flags.String("update", "",
 		"also replace the tables of these parts in this `file`, and in "+maintainersPage+" beside it")
-	release := flags.String("release", "", "compare with this `commit` (default "+releaseCommit+")")
+	release := flags.String("release", "", "compare with this `commit` (default the newest release)")
 	baselineDSN := flags.String("baseline", "",
 		"only run SELECT 1 every second on the server at this `DSN`; used internally")
 	if err := flags.Parse(args); err != nil {

@@ -5,19 +5,20 @@ package compat_test
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
 
 // releases returns the folder of each release, oldest first. The manual has their order.
 func releases(t *testing.T) (folders []string) {
 	t.Helper()
-	rows := regexp.MustCompile(`(?m)^\| \d+ \| \S+ \| (\S+) \|$`).
-		FindAllStringSubmatch(read(t, root, "docs/support.md"), -1)
-	for _, row := range slices.Backward(rows) {
-		folders = append(folders, "testdata/releases/"+row[1])
+	names, err := build.Releases(t.Context())
+	must(t, err)
+	for _, name := range names {
+		folders = append(folders, "testdata/releases/"+name)
 	}
 
 	if recorded := glob(t, "testdata/releases/*"); !slices.Equal(recorded, slices.Sorted(slices.Values(folders))) {

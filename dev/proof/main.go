@@ -46,7 +46,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	code := usage
 	var p plan
 	var dsn string
-	var commits []string
+	commits, err := releasesWithGuard(ctx)
+	if err != nil {
+		fmt.Fprintf(redacted, "proof: %v\n", err)
+		return failed
+	}
 	root := &cobra.Command{Use: "proof", Long: help, RunE: func(*cobra.Command, []string) error {
 		if p.transactions < 1 || p.handovers < 1 || p.interval < time.Millisecond {
 			return errors.New("want at least one transaction, one handover and 1ms")
@@ -57,7 +61,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root.Flags().StringVar(&dsn, "dsn", "", "`URL` of a database. It must lead directly to the server, over TCP. The "+
 		"program creates the schema "+schema+" there and drops it at the end. Default: the environment variable DSN, or a "+
 		"server that the program starts.")
-	root.Flags().StringSliceVar(&commits, "release", releases(), "The `commits` of earlier releases, separated by commas.")
+	root.Flags().StringSliceVar(&commits, "release", commits, "The `commits` of earlier releases, separated by commas.")
 	root.Flags().IntVar(&p.transactions, "transactions", 10000, "How many transactions commit in each way, at least.")
 	root.Flags().IntVar(&p.handovers, "handovers", 50, "How often the leader loses its session in each way.")
 	root.Flags().DurationVar(&p.interval, "interval", 250*time.Millisecond, "Time between two checks of a replica.")
@@ -79,7 +83,7 @@ func prove(ctx context.Context, dsn string, commits []string, p plan, stdout, pr
 	for _, commit := range commits {
 		switch mixed, err := buildRelease(ctx, commit, folder); {
 		case errors.Is(err, build.ErrNoCommit):
-			notes += fmt.Sprintf("\nThe row with %s is left out: %v.\n", releaseName(commit), build.ErrNoCommit)
+			notes += fmt.Sprintf("\nThe row with %s is left out: %v.\n", releaseName(ctx, commit), build.ErrNoCommit)
 		case err != nil:
 			return err
 		default:

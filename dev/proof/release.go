@@ -15,19 +15,23 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
 
-// releases returns the commits of the releases that have the guard, the latest first.
-func releases() []string {
-	return []string{
-		"386afcaa", "7583868a", "1a5ee737", "3b4ecfdf", "a642dead", "fa648a8", "151add3", "b20a4c6", "a23ae78", "d6e2bae",
-		"5bc919b", "1969adb",
+// releasesWithGuard returns the commits or tags of the releases that have the guard, the latest first.
+func releasesWithGuard(ctx context.Context) ([]string, error) {
+	all, err := build.Releases(ctx)
+	if err != nil {
+		return nil, err
 	}
+
+	guarded := all[1:]
+	slices.Reverse(guarded)
+	return guarded, nil
 }
 
-// releaseName returns the name that the manual has for a commit.
-func releaseName(commit string) string {
-	const withoutGuard = 1 // the first release
-	if i := slices.Index(releases(), commit); i >= 0 {
-		return fmt.Sprintf("release %d", withoutGuard+len(releases())-i)
+// releaseName returns the name that the manual has for a commit or a tag.
+func releaseName(ctx context.Context, commit string) string {
+	all, _ := build.Releases(ctx) // without the manual, the commit is the name
+	if i := slices.Index(all, commit); i >= 0 {
+		return fmt.Sprintf("release %d", i+1)
 	}
 	return "commit " + commit
 }
@@ -50,7 +54,7 @@ func buildRelease(ctx context.Context, commit, parent string) (way, error) {
 		return way{}, err
 	}
 	return way{
-		name: "`leader.BeginFunc`, in turns with " + releaseName(commit), isGuarded: true,
+		name: "`leader.BeginFunc`, in turns with " + releaseName(ctx, commit), isGuarded: true,
 		campaign: func(ctx context.Context, r *replica) error { return elect(ctx, r, guarded) },
 		rival:    func(ctx context.Context, r *replica) error { return runProcess(ctx, r, program) },
 	}, nil

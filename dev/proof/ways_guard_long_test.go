@@ -32,7 +32,12 @@ func TestLongGuardLetsNoLateTransactionCommit(t *testing.T) {
 // The guard also holds between a replica of this checkout and one of each release. A handover ends only when the other
 // replica has committed, so each one takes over from the other at least twice. A shallow clone has no release to build.
 func TestLongGuardHoldsInTurnsWithEachRelease(t *testing.T) {
-	for _, commit := range releases() {
+	commits, err := releasesWithGuard(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
 			mixed, err := buildRelease(t.Context(), commit, t.TempDir())
 			if errors.Is(err, build.ErrNoCommit) {

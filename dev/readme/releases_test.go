@@ -3,11 +3,12 @@ package readme
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
 
 const (
@@ -15,21 +16,13 @@ const (
 	upgradePage  = "docs/upgrade-older.md"
 )
 
-// releases returns the commit or the tag of each release in the table of releases, beginning with release 1.
-func releases(t *testing.T, texts map[string]string) (commits []string) {
+func releases(t *testing.T) []string {
 	t.Helper()
-	rows := regexp.MustCompile(`(?m)^\| (\d+) \| \d{4}-\d\d-\d\d \| (\S+) \|$`).
-		FindAllStringSubmatch(texts[releasesPage], -1)
-	if len(rows) == 0 {
-		t.Fatalf("%s has no table of releases", releasesPage)
+	names, err := build.Releases(t.Context())
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, row := range slices.Backward(rows) {
-		commits = append(commits, row[2])
-		if row[1] != strconv.Itoa(len(commits)) {
-			t.Fatalf("%s: want release %d in the row %s", releasesPage, len(commits), row[0])
-		}
-	}
-	return commits
+	return names
 }
 
 func TestEachRecordedReleaseHasANumber(t *testing.T) {
@@ -41,7 +34,7 @@ func TestEachRecordedReleaseHasANumber(t *testing.T) {
 	for _, folder := range folders {
 		recorded = append(recorded, folder.Name())
 	}
-	if listed := slices.Sorted(slices.Values(releases(t, documents(t)))); !slices.Equal(listed, recorded) {
+	if listed := slices.Sorted(slices.Values(releases(t))); !slices.Equal(listed, recorded) {
 		t.Errorf("the table in %s has %v, but dev/compat has recorded %v", releasesPage, listed, recorded)
 	}
 }
@@ -53,7 +46,7 @@ func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
 	// Oldest first, so parts[n] lists what has changed since release n.
 	parts := strings.Split(texts["CHANGELOG.md"], "\n## ")[1:]
 	slices.Reverse(parts)
-	if want := len(releases(t, texts)); len(parts) < want {
+	if want := len(releases(t)); len(parts) < want {
 		t.Fatalf("CHANGELOG.md has %d parts for %d releases", len(parts), want)
 	}
 

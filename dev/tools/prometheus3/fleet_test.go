@@ -26,7 +26,7 @@ func BenchmarkFleet(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	released, err := exec.CommandContext(b.Context(), "git", "show", "386afcaa:dashboards/fleet.json").Output()
+	released, err := exec.CommandContext(b.Context(), "git", "show", newestRelease(b)+":dashboards/fleet.json").Output()
 	if err != nil {
 		b.Skip("the clone lacks the release: ", err)
 	}
@@ -36,7 +36,7 @@ func BenchmarkFleet(b *testing.B) {
 		NoStepSubqueryIntervalFn: func(int64) int64 { return time.Minute.Milliseconds() },
 	})
 	for _, length := range []time.Duration{time.Hour, 24 * time.Hour} {
-		for name, board := range map[string][]byte{"today": today, "386afcaa": released} {
+		for name, board := range map[string][]byte{"today": today, "released": released} {
 			b.Run(fmt.Sprint(length.Hours(), "h/", name), func(b *testing.B) {
 				var samples int64
 				for b.Loop() {

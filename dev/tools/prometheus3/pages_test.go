@@ -51,7 +51,7 @@ func BenchmarkPages(b *testing.B) {
 		return s
 	}
 	today := start(shippedRules)
-	released := start(releasedRules)
+	released := start(releasedRules(b))
 
 	var now, before time.Duration
 	for b.Loop() {
@@ -119,7 +119,7 @@ func BenchmarkHealthyPages(b *testing.B) {
 	var today, released float64
 	for b.Loop() {
 		today = samples(shippedRules)
-		released = samples(releasedRules)
+		released = samples(releasedRules(b))
 	}
 
 	b.ReportMetric(today, "samples")

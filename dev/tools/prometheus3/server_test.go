@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,11 +21,24 @@ import (
 	"github.com/prometheus/prometheus/rules"
 )
 
-// The rule files of today and of the last release.
-const (
-	shippedRules  = "../../../deploy/prometheus/background-leader.rules.yaml"
-	releasedRules = "../../compat/testdata/releases/386afcaa/rules.yaml"
-)
+const shippedRules = "../../../deploy/prometheus/background-leader.rules.yaml"
+
+// newestRelease returns the commit or the tag in the first row of the manual's table of releases. This module does not
+// require the main one, whose package build reads the same table.
+func newestRelease(tb testing.TB) string {
+	page, err := os.ReadFile("../../../docs/support.md")
+	row := regexp.MustCompile(`(?m)^\| \d+ \| \S+ \| (\S+) \|$`).FindSubmatch(page)
+	if row == nil {
+		tb.Fatalf("no table of releases: %v", err)
+	}
+
+	return string(row[1])
+}
+
+// releasedRules returns the rule file of the newest release.
+func releasedRules(tb testing.TB) string {
+	return "../../compat/testdata/releases/" + newestRelease(tb) + "/rules.yaml"
+}
 
 // server has the storage, the query engine and the rules of one test case.
 type server struct {
