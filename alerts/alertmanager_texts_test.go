@@ -41,10 +41,14 @@ func TestTextsArriveThroughTwoOutages(t *testing.T) {
 			phantom := groupOf(1, "BackgroundLeaderPhantom", "Claimed by api-2.")
 			showsMissing := `BackgroundLeaderMissing:\sHeld by ...` + regexp.QuoteMeta(session)
 			showsPhantom := `BackgroundLeaderPhantom:\sClaimed by api-2\.`
+			onlyPhantomFires := `(?s)firing ` + showsPhantom + `.*resolved ` + showsMissing
+			if c.kind == "pagerduty" { // an incident's title has only what still fires
+				onlyPhantomFires = showsPhantom
+			}
 			for range 2 {
 				p.expect(t, missing, firingCount(1), showsMissing)
 				p.expect(t, phantom, firingCount(2), showsMissing, showsPhantom)
-				p.expect(t, ended(missing), firingCount(1), showsPhantom)
+				p.expect(t, ended(missing), firingCount(1), onlyPhantomFires)
 				p.expect(t, ended(phantom), allResolved)
 			}
 
