@@ -2,6 +2,7 @@ package schedule_test
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -60,6 +61,9 @@ func TestNilAfterTheTermIsRepeated(t *testing.T) {
 	if failures := r.logs.With("tick failed"); failures != nil || r.metric("ticks_total", "ok") != 2 {
 		t.Errorf("want two successes and no failure; log %q", r.logs.With(""))
 	}
+	if lost := r.metric("ticks_total", "lost"); lost != 2 || r.logs.With("may be unfinished") != nil {
+		t.Errorf("%v runs count as cut short, want 2 and no warning; log %q", lost, r.logs.With(""))
+	}
 }
 
 // S2: A job that outlasts each term is repeated only once.
@@ -77,6 +81,10 @@ func TestJobThatEndsItsOwnTermRunsTwice(t *testing.T) {
 	await(t, db, isDone)
 	if got := calls.Load(); got != 2 {
 		t.Errorf("%d calls, want 2", got)
+	}
+	warnings := r.logs.With("WARN background job may be unfinished")
+	if len(warnings) != 1 || !strings.Contains(warnings[0], "loop=invoices due=") {
+		t.Errorf("want one warning with the job and its due time; log %q", r.logs.With(""))
 	}
 }
 
@@ -105,7 +113,7 @@ func TestNilWithinTheTermIsNotRepeated(t *testing.T) {
 	}
 }
 
-// S5: With New, nil is a success even after the Timeout. The manual's return ctx.Err() gets the run repeated.
+// S5: With New, nil is a success even after the Timeout. An error gets the run repeated.
 func TestOnlyAnErrorRepeatsWorkOutsideAfterItsTimeout(t *testing.T) {
 	t.Parallel()
 	db, spec := database(t), farDaily()

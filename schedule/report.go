@@ -87,6 +87,14 @@ func (j *Job) reportRun(term context.Context, began time.Time, outcome pass.Outc
 	j.runner.End(term, time.Since(began), outcome, err)
 }
 
+// reportSecondLateNil warns of a run that counts as done, although the end of a term may have cut it short twice.
+func (j *Job) reportSecondLateNil(term context.Context, r row) {
+	j.runner.Logger.WarnContext(term, "background job may be unfinished, but this replica does not repeat it again",
+		slog.String("loop", j.config.Name), slog.Time("due", r.due),
+		slog.String("hint", "it has twice returned nil after its term: return an error only if work remains, "+
+			"and let the retry skip finished work"))
+}
+
 // reportProgress follows a run that has replaced the row r by next.
 func (j *Job) reportProgress(term context.Context, r, next row) {
 	// The metric already has the end of this run. The next reading must not set it back to the begin.

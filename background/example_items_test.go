@@ -1,0 +1,48 @@
+package background_test
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/background"
+)
+
+// If the Timeout cuts this job short, its retry mails only the remaining invoices. A crash between a mail and its
+// record still repeats that mail, unless the mail service takes an idempotency key.
+func ExampleTimeout() {
+	var bg *background.Runner // made with background.New
+	var pool *pgxpool.Pool
+	var send func(ctx context.Context, invoice int) error
+
+	bg.Cron("mail", "@daily", func(ctx context.Context, _ time.Time) error {
+		return mailInvoices(ctx, pool, send)
+	}, background.Timeout(10*time.Minute))
+}
+
+func mailInvoices(ctx context.Context, pool *pgxpool.Pool, send func(context.Context, int) error) (failures error) {
+	rows, _ := pool.Query(ctx, `SELECT id FROM invoices WHERE NOT mailed`)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[int])
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		if ctx.Err() != nil {
+			return ctx.Err() // an item remains
+		}
+		if err := send(ctx, id); err != nil {
+			failures = errors.Join(failures, err)
+			continue
+		}
+		saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // even after the Timeout
+		_, err := pool.Exec(saving, `UPDATE invoices SET mailed = true WHERE id = $1`, id)
+		cancel()
+		if err != nil {
+			return err
+		}
+	}
+	return failures
+}
