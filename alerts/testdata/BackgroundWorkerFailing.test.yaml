@@ -35,3 +35,20 @@ tests:
         exp_samples:
           - {labels: '{deployment="handover"}', value: 9}
           - {labels: '{deployment="exhausted"}', value: 5}
+  - name: a slow failure ends each exhaustion
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_worker_restarts_total{deployment="often-slow", instance="a", worker="outbox"}', values: '0+2x60'}
+      - {series: 'plexsphere_worker_exhausted{deployment="often-slow", instance="a", worker="outbox"}', values: '0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0'}
+      - {series: 'plexsphere_worker_restarts_total{deployment="once-slow", instance="a", worker="outbox"}', values: '0+1x60'}
+      - {series: 'plexsphere_worker_exhausted{deployment="once-slow", instance="a", worker="outbox"}', values: '0 1 0 1x57'}
+      - {series: 'plexsphere_worker_restarts_total{deployment="never-slow", instance="a", worker="outbox"}', values: '0+1x60'}
+      - {series: 'plexsphere_worker_exhausted{deployment="never-slow", instance="a", worker="outbox"}', values: '0x4 1x55'}
+      - {series: 'plexsphere_worker_restarts_total{deployment="short-outages", instance="a", worker="outbox"}', values: '0+2x6 12x23 14+2x5 24x24'}
+      - {series: 'plexsphere_worker_exhausted{deployment="short-outages", instance="a", worker="outbox"}', values: '0x3 1x2 0x26 1x2 0x24'}
+    promql_expr_test:
+      - expr: sum by (deployment) (count_over_time(ALERTS{alertname="BackgroundWorkerFailing", alertstate="firing"}[1h]))
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{deployment="often-slow"}', value: 43} # from 18m on
+          - {labels: '{deployment="once-slow"}', value: 44}
