@@ -66,6 +66,9 @@ func TestPanelsInUnusualStates(t *testing.T) {
 		name: "a batch hangs", input: batch("0x60"),
 		want: map[string][]sample{hangs: named(`deployment="demo",loop="outbox"`)},
 	}, scenario{
+		name: "a former leader keeps the start of its last run", want: map[string][]sample{hangs: nil},
+		input: append(batch("0x60"), series{"plexsphere_background_loop_running" + outbox, "0x60"}),
+	}, scenario{
 		name: "parallel batches of five minutes", input: batch("-300+60x60"), want: map[string][]sample{hangs: nil},
 	}, scenario{
 		name: "a batch within its deadline", want: map[string][]sample{hangs: nil},

@@ -88,6 +88,7 @@ func exported(tb testing.TB) map[string][]string {
 		r.labels[name] = append(r.labels[name], "deployment", "job", "instance", "pod")
 	}
 	r.labels["ALERTS"] = []string{"alertname", "alertstate", "severity", "deployment", "loop", "worker", "datname"}
+	r.labels["ALERTS"] = append(r.labels["ALERTS"], "work") // from the rule of "Watch the work" in the manual
 	for _, rule := range shippedRules(tb) {
 		if rule.Record != "" {
 			r.labels[rule.Record] = []string{"deployment", "election"}

@@ -86,3 +86,31 @@ export function deployment({ terms = { a: always, b: never, c: never }, holders 
   ];
   return all.filter(({ values }) => /\d/.test(values));
 }
+
+/**
+ * withFormerLeader returns a healthy deployment whose standby b has led, and has run a loop, a job and a consumer. Each
+ * replica has the gauges that the library publishes for them.
+ */
+export function withFormerLeader() {
+  const lastRun = (at) => ({
+    running: 0,
+    consecutive_failures: 0,
+    timeout_seconds: 30,
+    pass_start_timestamp_seconds: at,
+    last_success_timestamp_seconds: at,
+  });
+  const ticking = { interval_seconds: 60, due_timestamp_seconds: (t) => t - (t % 60) + 60 };
+  const work = [
+    ['a', 'sweep', { ...lastRun((t) => t - (t % 60)), ...ticking }],
+    ['b', 'sweep', { ...lastRun(start - 20), ...ticking }],
+    ['a', 'report', { ...lastRun(0), due_timestamp_seconds: 1800 }],
+    ['b', 'report', lastRun(-1800)],
+    ['a', 'outbox', { running: 1 }],
+    ['b', 'outbox', { running: 0 }],
+  ].flatMap(([instance, loop, gauges]) =>
+    Object.entries(gauges).map(([name, value]) =>
+      series(`plexsphere_background_loop_${name}`, { deployment: 'prod', instance, loop }, value)
+    )
+  );
+  return [...deployment({ terms: { a: always, b: [2 * start, start], c: never } }), ...work];
+}

@@ -1,5 +1,5 @@
 // States of a deployment, and how the first screens differ from those of a healthy one.
-import { always, deployment, from, never, only, until } from './deployment.mjs';
+import { always, deployment, from, never, only, until, withFormerLeader } from './deployment.mjs';
 import { series } from './prometheus.mjs';
 
 const [one, none, two, unknown] = ['1 leader (green)', 'no leader (red)', '2 leaders (red)', 'unknown (grey)'];
@@ -91,7 +91,7 @@ const [failing, late] = [numbered('failing-', 9), numbered('late-', 7)];
 const pod = 'payments-worker-7d9f8c6b5d-x2x4q';
 
 export const states = {
-  healthy: { given: deployment() },
+  healthy: { given: withFormerLeader() },
   'a healthy handover': { given: deployment({ terms: { a: until(480), b: from(484), c: never } }), leader: ['b'] },
   'a gap': { given: deployment({ terms: stopped }), ...leaderless },
   'a gap that has ended': {
