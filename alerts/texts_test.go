@@ -2,6 +2,7 @@ package alerts_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -250,6 +251,12 @@ func incidentTests() string {
 		fmt.Fprintf(&file, "  - name: %s\n    interval: 1m\n    input_series:\n", i.name)
 		for _, s := range i.series {
 			fmt.Fprintf(&file, "      - {series: %q, values: %q}\n", s.name(i.name), strings.Join(s.all(), " "))
+
+			// Another deployment has a target of the same name, whose polls fail more often.
+			if s.metric == "leader_exporter_poll_failures_total" {
+				other := regexp.MustCompile(`reason="\w+"`).ReplaceAllString(s.name("other"), `reason="query"`)
+				fmt.Fprintf(&file, "      - {series: %q, values: 0+100x%d}\n", other, lastMinute)
+			}
 		}
 
 		fmt.Fprintf(&file, `    alert_rule_test:

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -187,6 +188,38 @@ func TestStandbyBehindUnfitPoolerLogsNoRecovery(t *testing.T) {
 			})
 		})
 	}
+}
+
+// R5: A probe that runs out of time does not make an unfit pooler fit.
+func TestUnfinishedProbeOfUnfitPoolerLogsNoRecovery(t *testing.T) {
+	inBubble(t, func(t *testing.T, server *leadertest.Server) {
+		server.SetPooler(leadertest.TransactionPooler)
+		var isSlow atomic.Bool
+		b := newReplica(t, server.Client("b").Pool(t, func(c *pgxpool.Config) {
+			dial := c.ConnConfig.DialFunc
+			c.ConnConfig.DialFunc = func(ctx context.Context, network, addr string) (net.Conn, error) {
+				if isSlow.Load() {
+					time.Sleep(interval * 8 / 10)
+				}
+				return dial(ctx, network, addr)
+			}
+		}), interval).run(t)
+		time.Sleep(interval / 7)
+		isSlow.Store(true)
+		time.Sleep(14 * interval)
+		isSlow.Store(false)
+
+		server.SetPooler(leadertest.NoPooler)
+		other := newReplica(t, server.Client("other").Pool(t), 1000*interval).run(t)
+		synctest.Wait()
+		other.requireLeader(t)
+		server.SetPooler(leadertest.TransactionPooler)
+
+		time.Sleep(5 * interval)
+		if b.logs.With(succeedAgain) != nil || b.logs.With("within one check interval") == nil {
+			t.Errorf("want a probe without an answer, and no recovery; log %q", b.logs.With(""))
+		}
+	})
 }
 
 // R25: After a failed probe of the pooler, the next one comes 12 intervals later.

@@ -1,6 +1,10 @@
 package doctor
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/prometheus/common/model"
+)
 
 func routeRows() []row {
 	return slices.Concat(linkRows(), labelRows(), receiverRows(), mutingRows(), inhibitionRows(),
@@ -56,6 +60,17 @@ func labelRows() []row {
 }
 
 func mutingRows() []row {
+	silencedNamespace := func(template model.LabelValue) func(*setup) {
+		return func(s *setup) {
+			for i := range s.rules {
+				s.rules[i].Labels = s.rules[i].Labels.Clone()
+				s.rules[i].Labels["namespace"] = template + chartTemplateEnd
+			}
+			s.lock(appLock+`datname="mail" namespace="mail"`, 1)
+			s.silence("active", `namespace="mail"`)
+		}
+	}
+
 	return slices.Concat([]row{
 		{"silence", "no no 1", "by me .why.*manager-1:9093' silence expire '7'", func(s *setup) {
 			s.silence("active", prod)
@@ -68,16 +83,13 @@ func mutingRows() []row {
 		{"unknown silences", "? ? 0", "goes to pager.*\n.*refused", func(s *setup) { s.routing.silencesErr = errRefused }},
 		{"expired silence", "yes yes 0", "", func(s *setup) { s.silence("expired", prod) }},
 		{"future silence", "yes yes 0", "", func(s *setup) { s.silence("pending", prod) }},
+		{"a page for stopped work", "yes yes 0", "", func(s *setup) {
+			s.hold(prod + `alertname="BackgroundLeaderWorkStopped" work="outbox"`)
+		}},
 		{"other silence", "yes yes 0", "", func(s *setup) { s.silence("active", `deployment=~"pro|test"`) }},
 	}, from(onlyExporter, []row{
-		{"silenced namespace of a database", "no no 1", "silence", func(s *setup) {
-			for i := range s.rules {
-				s.rules[i].Labels = s.rules[i].Labels.Clone()
-				s.rules[i].Labels["namespace"] = "{{ with $labels.datname }}" + chartTemplateEnd
-			}
-			s.lock(appLock+`datname="mail" namespace="mail"`, 1)
-			s.silence("active", `namespace="mail"`)
-		}},
+		{"silenced namespace of a database", "no no 1", "silence", silencedNamespace("{{ with $labels.datname }}")},
+		{"the same with an older chart", "yes no 0", "ok route", silencedNamespace("{{ with $labels.deployment }}")},
 		{"silenced database", "no no 1", "silence", func(s *setup) {
 			s.lock(appLock+`datname="mail"`, 1)
 			s.silence("active", `datname="mail"`)
