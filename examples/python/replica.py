@@ -1,4 +1,4 @@
-"""A replica that elects its leader with an advisory lock, and publishes the gauge.
+"""A replica that elects its leader with an advisory lock, and publishes whether it leads and works.
 
 It needs psycopg 3, prometheus_client, and a direct connection to PostgreSQL 14 or newer. Give the exporter
 LEADER_EXPORTER_KEY=42 and LEADER_EXPORTER_CHECK_INTERVAL=5s.
@@ -82,6 +82,7 @@ def main() -> None:
     except psycopg.Error:  # its text can contain the password
         sys.exit("DATABASE_URL is not of the form postgres://user:password@host/database")
     Gauge("plexsphere_background_leader", "Whether this replica leads.").set_function(election.leads)
+    success = Gauge("leader_work_last_success_timestamp_seconds", "Last success.", ["work"]).labels("outbox")
     host, _, port = os.environ.get("ADDRESS", "localhost:8081").rpartition(":")
     start_http_server(int(port), host or "0.0.0.0")
     threading.Thread(target=election.run, daemon=True).start()
@@ -89,6 +90,7 @@ def main() -> None:
         while True:
             if election.leads():
                 logging.info("working")  # Do one step of your work here, with a time limit. It must be safe to repeat.
+                success.set_to_current_time()  # after each success, also if there was nothing to do
             time.sleep(INTERVAL / 5)
     finally:  # Without work, this replica must not lead, even if another thread keeps the process alive.
         election.stopped.set()

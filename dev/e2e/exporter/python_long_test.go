@@ -41,6 +41,9 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 		// The rule for crashing leaders is the last to have enough samples, after 48 check intervals.
 		s.await(t, "leader_lock_term_age_seconds > 50 unless on () ALERTS")
 		s.await(t, `absent(count_over_time(ALERTS{alertstate="firing"}[1h]))`)
+		const success = `leader_work_last_success_timestamp_seconds{work="outbox"}`
+		s.await(t, "time() - "+success+" < 10 and on (instance) plexsphere_background_leader == 1")
+		s.await(t, success+" == 0")
 
 		began := time.Now()
 		s.processes[leader].Stop()

@@ -1,0 +1,101 @@
+package alerts_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
+)
+
+const workStopped = "BackgroundLeaderWorkStopped"
+
+// watchedReplica has the values of the two gauges, one for each minute.
+type watchedReplica struct{ leads, success string }
+
+func TestRuleOfTheManualFiresOnlyWhileWorkStandsStill(t *testing.T) {
+	t.Parallel()
+	const always, never, works = "1x120", "0x120", "60+60x120"
+	standby := watchedReplica{never, never}
+
+	for name, c := range map[string]struct {
+		replicas []watchedReplica
+		tickets  []span
+	}{
+		"it stops twice": {
+			[]watchedReplica{{always, "60+60x9 600x39 3060+60x9 3600x39 6060+60x20"}, standby},
+			[]span{{29, 50}, {79, 100}},
+		},
+		"it never begins": {[]watchedReplica{{always, "0x59 3660+60x60"}, standby}, []span{{20, 60}}},
+		"a restart does not help": {
+			[]watchedReplica{{always, "60+60x9 600x9 0x79 6060+60x20"}}, []span{{29, 100}},
+		},
+		"the next leader fails too": {
+			[]watchedReplica{{"1x34 stale", "60+60x9 600x24 stale"}, {"0x36 1x83", "0x99 6060+60x20"}},
+			[]span{{29, 100}},
+		},
+		"it works":              {replicas: []watchedReplica{{always, works}, standby}},
+		"it runs rarely":        {replicas: []watchedReplica{{"1x59 stale", "0x14 900x14 1800x14 2700x14 stale"}}},
+		"nobody leads":          {replicas: []watchedReplica{{"1x9 0x49 1x60", "60+60x9 600x49 3660+60x60"}}},
+		"the work is removed":   {replicas: []watchedReplica{{always, "60+60x9 stale"}}},
+		"Prometheus was down":   {replicas: []watchedReplica{{"1x9 _x30 1x80", "60+60x9 _x30 2460+60x80"}}},
+		"a former leader stays": {replicas: []watchedReplica{{"1x9 0x110", "60+60x9 600x110"}, {"0x9 1x110", "0x9 " + works}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var test strings.Builder
+			input := func(series, values string) { fmt.Fprintf(&test, "  - {series: '%s', values: %q}\n", series, values) }
+			const success = "leader_work_last_success_timestamp_seconds"
+
+			fmt.Fprintf(&test, "rule_files: [%s]\ntests:\n- interval: 1m\n  input_series:\n", shipped)
+			for i, r := range c.replicas {
+				input(fmt.Sprintf(`plexsphere_background_leader{deployment="prod",instance="%d"}`, i), r.leads)
+				input(fmt.Sprintf(`%s{deployment="prod",instance="%d",work="outbox"}`, success, i), r.success)
+			}
+
+			// Neither another deployment nor other work changes the answer.
+			input(`plexsphere_background_leader{deployment="test"}`, always)
+			input(success+`{deployment="test",work="outbox"}`, works)
+			input(success+`{deployment="prod",work="frequent"}`, works)
+			input(success+`{deployment="prod",work="weekly"}`, never)
+
+			fmt.Fprintln(&test, "  promql_expr_test:")
+			for minute := range 120 {
+				var want string
+				for _, ticket := range c.tickets {
+					if ticket.has(minute) {
+						want = `{labels: '{deployment="prod",work="outbox"}', value: 1}`
+					}
+				}
+				const firing = `count by (deployment, work) (ALERTS{alertstate="firing"})`
+				fmt.Fprintf(&test, "  - {expr: '%s', eval_time: %dm, exp_samples: [%s]}\n", firing, minute, want)
+			}
+
+			runTests(t, manual.Block(t, "yaml", workStopped), test.String())
+		})
+	}
+}
+
+func TestRuleForStoppedWorkFitsTheOtherRecipes(t *testing.T) {
+	rule := parseRules(t, manual.Block(t, "yaml", workStopped))[0]
+	requireMatch := func(text, setting, name string) {
+		t.Helper()
+		pattern := regexp.MustCompile(setting + `([^"\s\\]+)`).FindStringSubmatch(text)[1]
+		if !regexp.MustCompile("^(" + pattern + ")$").MatchString(name) {
+			t.Errorf("%s leaves out %s", pattern, name)
+		}
+	}
+
+	for _, file := range []string{exampleConfig, "../dashboards/deployment.json", "../dashboards/fleet.json"} {
+		requireMatch(readFile(t, file), `alertname=~\\?"`, rule.Alert)
+	}
+
+	gauge := regexp.MustCompile(`(\w+)\{work="outbox"`).FindStringSubmatch(rule.Expr)[1]
+	requireMatch(manual.Block(t, "yaml", "url: http://central"), `regex: "?`, gauge)
+	for _, language := range []string{"python", "js", "go"} {
+		if code := manual.Block(t, language, gauge); !strings.Contains(code, "outbox") {
+			t.Errorf("the rule does not select the gauge of\n%s", code)
+		}
+	}
+}
