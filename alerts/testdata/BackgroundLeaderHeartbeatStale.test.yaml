@@ -21,12 +21,12 @@ tests:
           - exp_labels: {severity: warning, deployment: prod, election: billing, target: main, datname: app}
             exp_annotations:
               summary: The session that holds the leader lock of deployment prod, election billing sends no heartbeats.
-              description: The session that holds the lock in database app of target main, deployment prod, election billing, sent its last heartbeat 26s ago. Its heartbeat has been overdue for at least 5m. The server should have ended the session. The lock is held by billing, user u.
+              description: The session that holds the lock in database app of target main, deployment prod, election billing, sent its last heartbeat 26s ago. Its heartbeat has been overdue for at least 5m. No other replica can take over while it keeps the lock. The lock is held by billing, user u.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderHeartbeatStale.md
           - exp_labels: {severity: warning, deployment: prod, target: main, datname: app}
             exp_annotations:
               summary: The session that holds the leader lock of deployment prod sends no heartbeats.
-              description: The session that holds the lock in database app of target main, deployment prod, sent its last heartbeat 26s ago. Its heartbeat has been overdue for at least 5m. The server should have ended the session. The lock is held by shop-api/api-7d9f-x2x, user u.
+              description: The session that holds the lock in database app of target main, deployment prod, sent its last heartbeat 26s ago. Its heartbeat has been overdue for at least 5m. No other replica can take over while it keeps the lock. The lock is held by shop-api/api-7d9f-x2x, user u.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderHeartbeatStale.md
   - name: one alert for each database, whatever the number of exporters, and none for another lock
     interval: 1m

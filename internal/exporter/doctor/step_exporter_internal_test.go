@@ -1,6 +1,9 @@
 package doctor
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 func exporterRows() []row {
 	stop := func(s *setup) {
@@ -15,6 +18,9 @@ func exporterRows() []row {
 
 	return slices.Concat([]row{
 		{"no exporter", "yes yes 0", "note exporter No exporter", onlyReplicas},
+		{"late exporter", "yes yes 0", "note exporter .*check the senders", func(s *setup) {
+			age(s.pastExporters[0].samples, 150*time.Second)
+		}},
 		{"exporter is down", "yes yes 1", "Start the exporter", stop},
 		{"database is down", "yes yes 1", "database of target main", cutOff},
 		{"hot standby", "yes yes 1", "hot standby", demote},

@@ -25,7 +25,7 @@ func countRows() []row {
 		{"replicas have stopped", "yes ? 0", "No replica publishes", func(s *setup) { s.gauges = nil }},
 		{"only the exporter", "yes no 0", "note replicas .*cannot see two leaders", onlyExporter},
 	}, from(expectsTwo, []row{
-		{"restarting replica", "yes ? 0", "may be restarting", func(s *setup) { s.gauges = s.gauges[:1] }},
+		{"restarting replica", "yes ? 0", "may be restarting.*senders", func(s *setup) { s.gauges = s.gauges[:1] }},
 		{"one missed scrape", "yes yes 0", "", func(s *setup) { age(s.pastGauges[1].samples, 110*time.Second) }},
 		{"overdue series", "yes ? 0", "1 of 2", func(s *setup) { age(s.pastGauges[1].samples, 130*time.Second) }},
 		{"ended series", "yes no 1", "1 of 2", func(s *setup) { age(s.pastGauges[1].samples, 250*time.Second) }},
