@@ -55,6 +55,7 @@ func (r recipe) test(t *testing.T) {
 	complete := fmt.Sprintf("count(time() - timestamp(leader_lock_led) < 15) == 4 * %d", len(all))
 	c.await(t, complete)
 	c.await(t, fmt.Sprintf("count(plexsphere_background_leader) == 4 * %d", len(all)))
+	c.await(t, "count(count by (instance) (leader_lock_up)) == 2") // both have the same address
 
 	t.Log("each fault pages once, although two exporters and four Prometheus servers report it")
 	all["takeover"].replicas[east].Stop()
@@ -74,7 +75,7 @@ func (r recipe) test(t *testing.T) {
 	c.await(t, `ALERTS{deployment="two-leaders"}`) // the dashboards read it
 	c.awaitHealthyRules(t)
 	for name, address := range all["two-leaders"].addresses {
-		if text := c.pager.description("two-leaders"); !strings.Contains(text, address) {
+		if text := c.pager.description("two-leaders"); !strings.Contains(text, name+"/"+address) {
 			t.Errorf("the page does not name the leader in %s: %s", name, text)
 		}
 	}
