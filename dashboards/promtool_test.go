@@ -1,9 +1,12 @@
 package dashboards_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,6 +19,11 @@ import (
 // promtool runs promtool on a file with this content. The test fails if promtool is not installed.
 func promtool(tb testing.TB, content any, args ...string) (string, error) {
 	tb.Helper()
+	return rig.Promtool(tb, append(args, saveYAML(tb, content))...)
+}
+
+func saveYAML(tb testing.TB, content any) string {
+	tb.Helper()
 	text, err := yaml.Marshal(content)
 	if err != nil {
 		tb.Fatal(err)
@@ -24,7 +32,38 @@ func promtool(tb testing.TB, content any, args ...string) (string, error) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		tb.Fatal(err)
 	}
-	return rig.Promtool(tb, append(args, file)...)
+	return file
+}
+
+// runWithAlerts runs the checks on series with one sample a minute, beside the shipped alerts whose names match.
+func runWithAlerts(t *testing.T, pattern string, input []series, checks []any) {
+	t.Helper()
+	type rule struct {
+		Alert, Expr string
+		For         string `yaml:",omitempty"`
+		Labels      map[string]string
+	}
+	var file struct {
+		Groups []struct {
+			Name  string
+			Rules []rule
+		}
+	}
+	shipped, err := os.ReadFile("../deploy/prometheus/background-leader.rules.yaml")
+	if err := errors.Join(err, yaml.Unmarshal(shipped, &file)); err != nil {
+		t.Fatal(err)
+	}
+
+	wanted := regexp.MustCompile(pattern)
+	for i, group := range file.Groups {
+		file.Groups[i].Rules = slices.DeleteFunc(group.Rules, func(r rule) bool { return !wanted.MatchString(r.Alert) })
+	}
+
+	test := map[string]any{"interval": "1m", "input_series": input, "promql_expr_test": checks}
+	content := map[string]any{"rule_files": []string{saveYAML(t, file)}, "tests": []any{test}}
+	if out, err := promtool(t, content, "test", "rules"); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
 }
 
 func TestQueriesAreValid(t *testing.T) {
