@@ -60,10 +60,13 @@
 //   - [ErrOtherDatabase]: use the database of the lock, or protect the write with the fence.
 //
 // A commit that was given up may go on waiting in the server, for a lock or a synchronous standby. So that such commits
-// cannot use up the server's connections, BeginFunc fails at once while two of the same loop or job wait. It fails for
-// all work while the commits of as many loops and jobs wait as the pool has connections, and of at least four. The
-// error names their sessions, and the work resumes when they end. Outside of a named loop or job, each function that
-// you pass counts as one loop, so callers that share a helper can stop each other. [Guard] has no such limit.
+// cannot use up the server's connections, BeginFunc fails at once in two cases:
+//
+//   - For one loop or job, while two of its commits wait.
+//   - For all work, while the commits of N different loops and jobs wait. N is the pool's MaxConns, but at least four.
+//
+// The error names their sessions, and the work resumes when they end. Outside of a named loop or job, each function
+// that you pass counts as one loop, so callers that share a helper can stop each other. [Guard] has no such limit.
 //
 // To set the isolation level, use [BeginTxFunc], or run SET TRANSACTION as your first statement. At repeatable read,
 // run any LOCK before your first query, savepoint or call of tx.Conn. Each of them takes the snapshot, which would miss
