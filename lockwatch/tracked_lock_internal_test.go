@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
@@ -389,5 +390,25 @@ func TestSuspendedTermsAreLimited(t *testing.T) {
 	}
 	if len(b.suspended) != maxSuspended {
 		t.Errorf("terms of %d databases are kept, want %d", len(b.suspended), maxSuspended)
+	}
+}
+
+func TestTermAgesAlthoughTheClockWasSetBack(t *testing.T) {
+	b := newLockTracker(Config{Locks: []Lock{{Name: "lock", Key: lockkey.BackgroundLeader()}}}.withDefaults())
+	at, clock := time.Now(), playStart()
+
+	for _, holder := range []*Holder{backend(1, 10), backend(2, 20)} {
+		for second := range 100 {
+			at = at.Add(time.Second)
+			clock = clock.Add(time.Second)
+			if second == 10 {
+				clock = clock.Add(-time.Hour)
+			}
+
+			b.update(of("db", clock, holder), true, pollAt(at))
+			if age := private.Get[time.Duration](b.states()[0].Leadership); age != time.Duration(second)*time.Second {
+				t.Fatalf("after %d seconds, the term of %d has the age %v", second, holder.PID, age)
+			}
+		}
 	}
 }
