@@ -30,7 +30,7 @@ type Config struct {
 
 	Origin           string   // what selects the databases: the file, or the name of an environment variable
 	IgnoredVariables []string // environment variables that have no effect because of Origin
-	Warnings         []string // about keys of locks that may not mean what the user expects
+	Warnings         []string // about values that may not mean what the user expects
 }
 
 // Target is a PostgreSQL server, and the locks to watch on it.
@@ -229,6 +229,9 @@ func (d *decoder) labels(n *yaml.Node, at string, into map[string]string) {
 		case slices.Contains(reservedLabels(), name):
 			d.problem(key, "%s: the exporter or Prometheus already uses this label", at)
 		default:
+			if isNull(value) { // true and false are usual values of a label
+				d.warnIfNoString(value, at)
+			}
 			into[name] = d.text(value, at)
 		}
 	})

@@ -63,3 +63,28 @@ func TestKeyOverridesThatOfTheElection(t *testing.T) {
 		}
 	}
 }
+
+func TestNullOrBooleanAsANameWarnsAndStaysThatName(t *testing.T) {
+	for text, place := range map[string]string{
+		"election: null":                      "election",
+		"election: false":                     "election",
+		"{name: ~, key: 1}":                   "name",
+		"{key: 1, databases: [de, false]}":    "databases[1]",
+		"key: 1\n    jobs: {schema: null}":    "jobs.schema",
+		"key: 1\n    labels: {deployment: ~}": "labels.deployment",
+		"key: 1\n    labels: {canary: true}":  "",
+		"election:":                           "",
+		"election: no":                        "",
+		`election: "null"`:                    "",
+		"{key: 1, databases: null}":           "",
+	} {
+		warnings := strings.Join(loadLock(t, text).Warnings, "")
+		if place == "" && warnings != "" || place != "" && !strings.Contains(warnings, "."+place+": ") {
+			t.Errorf("%s: the warnings are %q", text, warnings)
+		}
+	}
+
+	if name := loadLock(t, "election: null").Targets[0].Locks[0].Name; name != "background-leader/null" {
+		t.Errorf("the lock has the name %q", name)
+	}
+}

@@ -60,7 +60,7 @@ func shownKey(mapping, key, value *yaml.Node) string {
 	switch {
 	case strings.Contains(key.Value, "\u00a0"):
 		return "(key with a no-break space)"
-	case mapping.Style&yaml.FlowStyle != 0 && isNull(value):
+	case mapping.Style&yaml.FlowStyle != 0 && isNull(value) && value.Value == "":
 		return "(key without a value; quote values with commas)"
 	case !plainKey.MatchString(key.Value) || utf8.RuneCountInString(key.Value) > 100:
 		return "(key with special characters)"

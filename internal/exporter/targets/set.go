@@ -132,7 +132,7 @@ func (s *Set) warn(ctx context.Context, file config.Config) {
 	}
 
 	for _, warning := range file.Warnings {
-		s.logger.WarnContext(ctx, "check the key of a lock", slog.String("reason", warning))
+		s.logger.WarnContext(ctx, "check the configuration", slog.String("reason", warning))
 	}
 	for _, warning := range s.cfg.Overrides(file) {
 		s.logger.WarnContext(ctx, "ignoring a key of the file", slog.String("reason", warning))
