@@ -166,8 +166,33 @@ func TestFailedHandshakesDoNotFillTheLog(t *testing.T) {
 			debug++
 		}
 	}
-	if debug != 10 {
-		t.Errorf("%d lines at level debug, want 10:\n%s", debug, e.log)
+	if debug != 10 || strings.Contains(e.log.String(), "level=ERROR") {
+		t.Errorf("%d lines at level debug, want 10 and no error:\n%s", debug, e.log)
+	}
+}
+
+func TestBrokenRenewalIsLoggedOnce(t *testing.T) {
+	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
+	flag, client := newTLS(t, "")
+	e := startExporter(t, flag)
+	answers := func() bool {
+		fresh := &http.Client{Transport: client.Transport.(*http.Transport).Clone()}
+		defer fresh.CloseIdleConnections()
+		response, err := fresh.Get(strings.Replace(e.url, "http", "https", 1) + "/-/healthy")
+		return err == nil && response.Body.Close() == nil
+	}
+	if !answers() {
+		t.Fatalf("no answer before the renewal:\n%s", e.log)
+	}
+
+	_, path, _ := strings.Cut(flag, "=")
+	testFile(path).write(t, "tls_server_config: {cert_file: renewed.crt, key_file: renewed.key}")
+	pgtest.Eventually(t, patience, "several handshakes fail", func() (bool, string) {
+		return !answers() && strings.Count(e.log.String(), `msg="HTTP server"`) >= 3, e.log.String()
+	})
+
+	if log := e.log.String(); strings.Count(log, "level=ERROR") != 1 || !strings.Contains(log, "file="+path) {
+		t.Errorf("want one error:\n%s", log)
 	}
 }
 
