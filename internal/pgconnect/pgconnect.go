@@ -1,4 +1,4 @@
-// Package pgconnect limits the time and the memory that a server can cost whoever connects to it.
+// Package pgconnect limits what a connection can cost: the time and memory of the client, and the slots of the server.
 package pgconnect
 
 import (
