@@ -36,6 +36,9 @@ func TestLongGuardHoldsInTurnsWithEachRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if testing.Short() { // only the newest and the oldest, so that CI does not grow with each release
+		commits = []string{commits[0], commits[len(commits)-1]}
+	}
 
 	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
