@@ -2,7 +2,7 @@ apiVersion: v2
 name: leader-exporter
 description: Shows which replica of a service leads, and exports it to Prometheus
 type: application
-# Placeholders. `make chart` replaces both with the version that it builds.
+# Those of the newest tag, or else of the first. `make chart` replaces both with the version that it builds.
 version: 0.1.0
 appVersion: 0.1.0
 kubeVersion: ">=1.25.0-0"
