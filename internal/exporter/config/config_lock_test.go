@@ -79,7 +79,7 @@ func TestNullOrBooleanAsANameWarnsAndStaysThatName(t *testing.T) {
 		"{key: 1, databases: null}":           "",
 	} {
 		warnings := strings.Join(loadLock(t, text).Warnings, "")
-		if place == "" && warnings != "" || place != "" && !strings.Contains(warnings, "."+place+": ") {
+		if place == "" && warnings != "" || place != "" && !strings.Contains(warnings, "."+place+" is read as") {
 			t.Errorf("%s: the warnings are %q", text, warnings)
 		}
 	}
