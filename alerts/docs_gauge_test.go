@@ -40,7 +40,7 @@ func TestScrapeJobOfTheManualRenamesAGauge(t *testing.T) {
 	config := "global: {scrape_interval: 200ms}\nscrape_configs:"
 	for job, recipe := range map[string]string{
 		"renamed": rename,
-		"copy":    rename + manual.Block(t, "yaml", "action: keep"),
+		"copy":    rename + manual.Block(t, "yaml", "leader, action: keep"),
 		"role":    forRole.Replace(rename),
 	} {
 		config += fmt.Sprintf("\n- job_name: %s\n  static_configs: [{targets: [%q]}]", job, replica.Listener.Addr()) +
