@@ -14,24 +14,17 @@ import (
 
 func TestPostgresJobOfTheManualDeliversEachItemOnce(t *testing.T) {
 	t.Parallel()
-	obeys := func(ctx context.Context) error {
-		<-ctx.Done()
-		return ctx.Err()
-	}
-	ignores := func(ctx context.Context) error {
-		<-ctx.Done()
-		return nil
-	}
-
 	for name, c := range map[string]struct {
-		item    int
-		trouble func(context.Context) error // of the first attempt to send it
+		slow    int // the server takes this item, but answers only after the job's Timeout
+		refused int // it refuses this item once
+		obeys   bool
 	}{
-		"an item is cut short":       {2, obeys},
-		"the last item is cut short": {3, obeys},
-		"an item is late":            {2, ignores},
-		"the last item is late":      {3, ignores},
-		"an item fails":              {2, func(context.Context) error { return errBroken }},
+		"the client obeys its context":    {slow: 2, obeys: true},
+		"it obeys during the last item":   {slow: 3, obeys: true},
+		"it ignores its context":          {slow: 2},
+		"it ignores it during the last":   {slow: 3},
+		"an item fails":                   {refused: 2},
+		"one fails, and the last is slow": {refused: 1, slow: 3, obeys: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -42,19 +35,26 @@ func TestPostgresJobOfTheManualDeliversEachItemOnce(t *testing.T) {
 			}
 
 			var sent []int
+			var timeout <-chan struct{}
 			send := func(ctx context.Context, id int) error {
-				if id == c.item {
-					c.item = 0
-					if err := c.trouble(ctx); err != nil {
-						return err
-					}
+				if id == c.refused {
+					c.refused = 0
+					return errBroken
 				}
+
 				sent = append(sent, id)
+				if id == c.slow {
+					<-timeout
+				}
+				if c.obeys {
+					return ctx.Err()
+				}
 				return nil
 			}
 
-			r := newReplica(t, background.Config{Pool: pool, CheckInterval: time.Second})
+			r := newReplica(t, background.Config{Pool: pool})
 			r.Cron("mail", "@yearly", func(ctx context.Context, _ time.Time) error {
+				timeout = ctx.Done()
 				return mailInvoices(ctx, pool, send)
 			}, background.Timeout(300*time.Millisecond))
 			r.run(t)

@@ -1,8 +1,8 @@
 package background_test
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -11,8 +11,8 @@ import (
 	"github.com/plexsphere/leader-exporter/background"
 )
 
-// If the Timeout cuts this job short, its retry mails only the remaining invoices. A crash between a mail and its
-// record still repeats that mail, unless the mail service takes an idempotency key.
+// If the Timeout cuts this job short, its retry mails only the remaining invoices. A crash, a handover or a lost
+// answer can still repeat the mail in progress, unless the mail service takes an idempotency key.
 func ExampleTimeout() {
 	var bg *background.Runner // made with background.New
 	var pool *pgxpool.Pool
@@ -23,7 +23,7 @@ func ExampleTimeout() {
 	}, background.Timeout(10*time.Minute))
 }
 
-func mailInvoices(ctx context.Context, pool *pgxpool.Pool, send func(context.Context, int) error) (failures error) {
+func mailInvoices(ctx context.Context, pool *pgxpool.Pool, send func(context.Context, int) error) (failure error) {
 	rows, _ := pool.Query(ctx, `SELECT id FROM invoices WHERE NOT mailed`)
 	ids, err := pgx.CollectRows(rows, pgx.RowTo[int])
 	if err != nil {
@@ -31,18 +31,22 @@ func mailInvoices(ctx context.Context, pool *pgxpool.Pool, send func(context.Con
 	}
 	for _, id := range ids {
 		if ctx.Err() != nil {
-			return ctx.Err() // an item remains
+			return cmp.Or(failure, ctx.Err()) // an item remains
 		}
-		if err := send(ctx, id); err != nil {
-			failures = errors.Join(failures, err)
+		// Finish this item even after the Timeout, because a cancelled mail may still arrive.
+		sending, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // longer than any healthy item
+		err := send(sending, id)
+		cancel()
+		if err != nil {
+			failure = err
 			continue
 		}
-		saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // even after the Timeout
-		_, err := pool.Exec(saving, `UPDATE invoices SET mailed = true WHERE id = $1`, id)
+		saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		_, err = pool.Exec(saving, `UPDATE invoices SET mailed = true WHERE id = $1`, id)
 		cancel()
 		if err != nil {
 			return err
 		}
 	}
-	return failures
+	return failure
 }
