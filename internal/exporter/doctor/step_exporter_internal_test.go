@@ -18,7 +18,7 @@ func exporterRows() []row {
 
 	return slices.Concat([]row{
 		{"no exporter", "yes yes 0", "note exporter No exporter", onlyReplicas},
-		{"late exporter", "yes yes 0", "note exporter .*check the senders", func(s *setup) {
+		{"late exporter", "yes yes 0", "note exporter .*no recent sample of exporter.*senders", func(s *setup) {
 			age(s.pastExporters[0].samples, 150*time.Second)
 		}},
 		{"exporter is down", "yes yes 1", "Start the exporter", stop},
