@@ -42,6 +42,10 @@ tests:
       - {series: 'plexsphere_worker_exhausted{deployment="often-slow", instance="a", worker="outbox"}', values: '0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0'}
       - {series: 'plexsphere_worker_restarts_total{deployment="once-slow", instance="a", worker="outbox"}', values: '0+1x60'}
       - {series: 'plexsphere_worker_exhausted{deployment="once-slow", instance="a", worker="outbox"}', values: '0 1 0 1x57'}
+      - {series: 'plexsphere_worker_restarts_total{deployment="handover", instance="a", worker="outbox"}', values: '0+1x5 stale'}
+      - {series: 'plexsphere_worker_exhausted{deployment="handover", instance="a", worker="outbox"}', values: '0 1 0x3 stale'}
+      - {series: 'plexsphere_worker_restarts_total{deployment="handover", instance="b", worker="outbox"}', values: '0x5 1+1x54'}
+      - {series: 'plexsphere_worker_exhausted{deployment="handover", instance="b", worker="outbox"}', values: '0x12 1 1 0x45'}
       - {series: 'plexsphere_worker_restarts_total{deployment="never-slow", instance="a", worker="outbox"}', values: '0+1x60'}
       - {series: 'plexsphere_worker_exhausted{deployment="never-slow", instance="a", worker="outbox"}', values: '0x4 1x55'}
       - {series: 'plexsphere_worker_restarts_total{deployment="short-outages", instance="a", worker="outbox"}', values: '0+2x6 12x23 14+2x5 24x24'}
@@ -52,3 +56,4 @@ tests:
         exp_samples:
           - {labels: '{deployment="often-slow"}', value: 43} # from 18m on
           - {labels: '{deployment="once-slow"}', value: 44}
+          - {labels: '{deployment="handover"}', value: 44}
