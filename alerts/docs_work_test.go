@@ -35,12 +35,12 @@ func TestRuleOfTheManualFiresOnlyWhileWorkStandsStill(t *testing.T) {
 			[]watchedReplica{{"1x34 stale", "60+60x9 600x24 stale"}, {"0x36 1x83", "0x99 6060+60x20"}},
 			[]span{{29, 100}},
 		},
-		"it works":              {replicas: []watchedReplica{{always, works}, standby}},
-		"it runs rarely":        {replicas: []watchedReplica{{"1x59 stale", "0x14 900x14 1800x14 2700x14 stale"}}},
-		"nobody leads":          {replicas: []watchedReplica{{"1x9 0x49 1x60", "60+60x9 600x49 3660+60x60"}}},
-		"the work is removed":   {replicas: []watchedReplica{{always, "60+60x9 stale"}}},
-		"Prometheus was down":   {replicas: []watchedReplica{{"1x9 _x30 1x80", "60+60x9 _x30 2460+60x80"}}},
-		"a former leader stays": {replicas: []watchedReplica{{"1x9 0x110", "60+60x9 600x110"}, {"0x9 1x110", "0x9 " + works}}},
+		"it works":            {replicas: []watchedReplica{{always, works}, standby}},
+		"it runs rarely":      {replicas: []watchedReplica{{"1x59 stale", "0x14 900x14 1800x14 2700x14 stale"}}},
+		"nobody leads":        {replicas: []watchedReplica{{"1x9 0x49 1x60", "60+60x9 600x49 3660+60x60"}}},
+		"the work is removed": {replicas: []watchedReplica{{always, "60+60x9 stale"}}},
+		"Prometheus was down": {replicas: []watchedReplica{{"1x9 _x30 1x80", "60+60x9 _x30 2460+60x80"}}},
+		"a handover":          {replicas: []watchedReplica{{"1x9 0x110", "60+60x9 600x110"}, {"0x9 1x110", "0x9 " + works}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

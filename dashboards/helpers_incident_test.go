@@ -25,8 +25,8 @@ func (m moment) set(metric, instance string, value int, labels ...string) {
 	m.values[fmt.Sprintf(`%s{deployment="demo",instance=%q,%s}`, metric, instance, strings.Join(labels, ","))] = value
 }
 
-func (m moment) replica(instance, suffix string, value int, labels ...string) {
-	m.set("plexsphere_background_leader"+suffix, instance, value, labels...)
+func (m moment) replica(instance, suffix string, value int) {
+	m.set("plexsphere_background_leader"+suffix, instance, value)
 }
 
 func (m moment) loop(instance, name string, value int, labels ...string) {
