@@ -40,8 +40,8 @@ tests:
     input_series:
       - {series: 'plexsphere_worker_restarts_total{deployment="often-slow", instance="a", worker="outbox"}', values: '0+2x60'}
       - {series: 'plexsphere_worker_exhausted{deployment="often-slow", instance="a", worker="outbox"}', values: '0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0'}
-      - {series: 'plexsphere_worker_restarts_total{deployment="once-slow", instance="a", worker="outbox"}', values: '0+1x60'}
-      - {series: 'plexsphere_worker_exhausted{deployment="once-slow", instance="a", worker="outbox"}', values: '0 1 0 1x57'}
+      - {series: 'plexsphere_worker_restarts_total{deployment="once-slow", instance="a", worker="outbox"}', values: '0+1x100'}
+      - {series: 'plexsphere_worker_exhausted{deployment="once-slow", instance="a", worker="outbox"}', values: '0 1 0 1x97'}
       - {series: 'plexsphere_worker_restarts_total{deployment="handover", instance="a", worker="outbox"}', values: '0+1x5 stale'}
       - {series: 'plexsphere_worker_exhausted{deployment="handover", instance="a", worker="outbox"}', values: '0 1 0x3 stale'}
       - {series: 'plexsphere_worker_restarts_total{deployment="handover", instance="b", worker="outbox"}', values: '0x5 1+1x54'}
@@ -57,3 +57,7 @@ tests:
           - {labels: '{deployment="often-slow"}', value: 43} # from 18m on
           - {labels: '{deployment="once-slow"}', value: 44}
           - {labels: '{deployment="handover"}', value: 44}
+      - expr: count by (deployment) (ALERTS{alertname="BackgroundWorkerFailing", alertstate="firing"})
+        eval_time: 100m
+        exp_samples:
+          - {labels: '{deployment="once-slow"}', value: 1}
