@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+	"time"
 )
 
 const first, last = 10000, 15999
@@ -63,23 +64,32 @@ func Reserve(port int) (free bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	for _, host := range []string{"127.0.0.1", "::1"} {
-		listener, err := net.Listen("tcp", at(host, port))
-		if err == nil {
-			err = listener.Close()
-		}
-		if errors.Is(err, syscall.EADDRINUSE) {
-			return false, reservation.Close()
-		}
-		// A machine without IPv6 does not have this address.
-		if err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) && !errors.Is(err, syscall.EAFNOSUPPORT) {
-			return false, errors.Join(err, reservation.Close())
-		}
+	if used, err := InUse(port); used || err != nil {
+		return false, errors.Join(err, reservation.Close())
 	}
 	reservations.Lock()
 	defer reservations.Unlock()
 	reservations.held = append(reservations.held, reservation)
 	return true, nil
+}
+
+// InUse reports whether somebody listens on the TCP port, on 127.0.0.1 or on ::1. It connects instead of listening,
+// because a process that is forked meanwhile would keep the listener open for a moment.
+func InUse(port int) (bool, error) {
+	err := connect("127.0.0.1", port)
+	if !errors.Is(err, syscall.ECONNREFUSED) {
+		return err == nil, err
+	}
+	return connect("::1", port) == nil, nil // machines without IPv6 fail in various ways
+}
+
+func connect(host string, port int) error {
+	dialer := net.Dialer{Timeout: time.Minute}
+	conn, err := dialer.Dial("tcp", at(host, port))
+	if err != nil {
+		return err
+	}
+	return conn.Close()
 }
 
 func at(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

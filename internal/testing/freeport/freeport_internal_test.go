@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -108,6 +110,26 @@ func TestTakeSkipsPortsInUse(t *testing.T) {
 	}
 }
 
+// A new process has a copy of each socket until it executes its program. No such copy may block a reserved port.
+func TestPortIsFreeWhileProcessesStart(t *testing.T) {
+	t.Cleanup(forget)
+	var starters sync.WaitGroup
+	t.Cleanup(starters.Wait)
+	missing := filepath.Join(t.TempDir(), "missing")
+	for range many {
+		starters.Go(func() { _ = exec.Command(missing).Run() }) // fails only after the fork
+		address, err := Address()
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener, err := net.Listen("tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = listener.Close()
+	}
+}
+
 // Take returns an error if it cannot check a port.
 func TestTakeFailsWithoutFileDescriptors(t *testing.T) {
 	port, err := Take() // also opens the file descriptors that the runtime keeps
@@ -123,7 +145,7 @@ func TestTakeFailsWithoutFileDescriptors(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &before); err != nil {
 		t.Fatal(err)
 	}
-	one := syscall.Rlimit{Cur: uint64(lowest.Fd()) + 1, Max: before.Max} // one for the reservation, none for a listener
+	one := syscall.Rlimit{Cur: uint64(lowest.Fd()) + 1, Max: before.Max} // one for the reservation, none to connect
 	if err := lowest.Close(); err != nil {
 		t.Fatal(err)
 	}

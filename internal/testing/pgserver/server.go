@@ -93,7 +93,9 @@ func (s *Server) startFirst(ctx context.Context) (err error) {
 
 // Start restarts a stopped server on the same port.
 func (s *Server) Start(ctx context.Context) error {
-	if s.portIsInUse(ctx) { // PostgreSQL would start even if it can listen on only one of its addresses
+	if used, err := freeport.InUse(s.port); err != nil {
+		return fmt.Errorf("pgserver: %w", err)
+	} else if used { // PostgreSQL would start even if it can listen on only one of its addresses
 		return fmt.Errorf("pgserver: port %d: %w", s.port, syscall.EADDRINUSE)
 	}
 	logFile, err := os.Create(s.LogPath())
@@ -125,19 +127,6 @@ func (s *Server) Start(ctx context.Context) error {
 		case <-ticker.C:
 		}
 	}
-}
-
-// portIsInUse reports whether somebody listens on the port, at any loopback address. It connects instead of listening,
-// because a process that is forked meanwhile would keep the listener open for a moment.
-func (s *Server) portIsInUse(ctx context.Context) bool {
-	dialer := net.Dialer{Timeout: startTimeout}
-	for host := range strings.SplitSeq(loopback(), ",") {
-		if conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(s.port))); err == nil {
-			_ = conn.Close()
-			return true
-		}
-	}
-	return false
 }
 
 // Stop shuts the server down. Its data is kept for Start.
