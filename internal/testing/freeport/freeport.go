@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
-	"time"
 )
 
 const first, last = 10000, 15999
@@ -73,23 +72,29 @@ func Reserve(port int) (free bool, err error) {
 	return true, nil
 }
 
-// InUse reports whether somebody listens on the TCP port, on 127.0.0.1 or on ::1. It connects instead of listening,
-// because a process that is forked meanwhile would keep the listener open for a moment.
+// InUse reports whether the TCP port is taken, on 127.0.0.1 or on ::1. It sends no packet, because some machines never
+// refuse a connection.
 func InUse(port int) (bool, error) {
-	err := connect("127.0.0.1", port)
-	if !errors.Is(err, syscall.ECONNREFUSED) {
-		return err == nil, err
+	err := bind(syscall.AF_INET, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}})
+	err6 := bind(syscall.AF_INET6, &syscall.SockaddrInet6{Port: port, Addr: [16]byte{15: 1}})
+	if errors.Is(errors.Join(err, err6), syscall.EADDRINUSE) {
+		return true, nil
 	}
-	return connect("::1", port) == nil, nil // machines without IPv6 fail in various ways
+	return false, err // machines without IPv6 fail in various ways
 }
 
-func connect(host string, port int) error {
-	dialer := net.Dialer{Timeout: time.Minute}
-	conn, err := dialer.Dial("tcp", at(host, port))
+func bind(family int, address syscall.Sockaddr) error {
+	// A process that is forked meanwhile would keep the socket, which blocks the port on macOS. There, package net
+	// takes this lock itself, so calling it here could deadlock.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+
+	socket, err := syscall.Socket(family, syscall.SOCK_STREAM, 0)
 	if err != nil {
 		return err
 	}
-	return conn.Close()
+	err = syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) // as servers do
+	return errors.Join(err, syscall.Bind(socket, address), syscall.Close(socket))
 }
 
 func at(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

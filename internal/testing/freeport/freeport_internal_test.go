@@ -110,6 +110,33 @@ func TestTakeSkipsPortsInUse(t *testing.T) {
 	}
 }
 
+// Some machines never refuse a connection, so a probe that connects would hang there.
+func TestInUseDoesNotConnect(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	if used, err := InUse(listener.Addr().(*net.TCPAddr).Port); !used || err != nil {
+		t.Fatalf("InUse = %v, %v, want true", used, err)
+	}
+
+	own, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer own.Close()
+	earliest, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer earliest.Close()
+
+	if earliest.RemoteAddr().String() != own.LocalAddr().String() {
+		t.Errorf("%v has connected before the test", earliest.RemoteAddr())
+	}
+}
+
 // A new process has a copy of each socket until it executes its program. No such copy may block a reserved port.
 func TestPortIsFreeWhileProcessesStart(t *testing.T) {
 	t.Cleanup(forget)
@@ -145,7 +172,7 @@ func TestTakeFailsWithoutFileDescriptors(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &before); err != nil {
 		t.Fatal(err)
 	}
-	one := syscall.Rlimit{Cur: uint64(lowest.Fd()) + 1, Max: before.Max} // one for the reservation, none to connect
+	one := syscall.Rlimit{Cur: uint64(lowest.Fd()) + 1, Max: before.Max} // one for the reservation, none to bind
 	if err := lowest.Close(); err != nil {
 		t.Fatal(err)
 	}
