@@ -1,6 +1,7 @@
 package config_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -191,7 +192,11 @@ func TestSharedRootsStillNeedTheRightHostName(t *testing.T) {
 		t.Fatal("the right name is refused")
 	}
 
-	_, err := pgconn.ConnectConfig(t.Context(), &connConfig(t, dsn+" host=localhost").Config)
+	other := connConfig(t, dsn+" host=localhost")
+	other.LookupFunc = func(context.Context, string) ([]string, error) {
+		return []string{"127.0.0.1"}, nil // a firewall may drop connections to ::1
+	}
+	_, err := pgconn.ConnectConfig(t.Context(), &other.Config)
 	if !errors.As(err, new(x509.HostnameError)) {
 		t.Errorf("error %v, want one about the host name", err)
 	}
