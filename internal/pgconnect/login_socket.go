@@ -21,14 +21,20 @@ type loginSocket struct {
 	dial  pgconn.DialFunc
 	began time.Time
 
+	hasPassword bool
+
 	// pgx may read and close in the background.
 	isLoggedIn atomic.Bool
+	hasRead    atomic.Bool // the server has sent at least one byte
 	timedOut   atomic.Bool // the last read
 	kept       sync.Once
 }
 
 func (s *loginSocket) Read(p []byte) (int, error) {
 	n, err := s.Conn.Read(p)
+	if n > 0 {
+		s.hasRead.Store(true)
+	}
 	s.timedOut.Store(errors.Is(err, os.ErrDeadlineExceeded))
 	return n, err
 }
@@ -46,9 +52,22 @@ func (s *loginSocket) Close() error {
 func (s *loginSocket) watch(ctx context.Context) {
 	defer s.Conn.Close()
 
-	if s.serverResponds(ctx) {
+	if s.serverLives(ctx) {
 		_ = s.SetDeadline(time.Time{}) // pgx has ended the login with one
 		_ = awaitByte(ctx, s.Conn, nil)
+	}
+}
+
+// serverLives tells a locked database from a frozen server. It avoids a new connection, because a load balancer would
+// send that to the next server, and the next login to the frozen one again.
+func (s *loginSocket) serverLives(ctx context.Context) bool {
+	switch {
+	case s.hasRead.Load():
+		return true
+	case s.hasPassword && s.to.network != "unix": // peer authentication ignores a password
+		return false // a live server asks for it before it takes a lock
+	default:
+		return s.serverResponds(ctx)
 	}
 }
 

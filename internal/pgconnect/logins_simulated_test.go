@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
@@ -26,6 +27,7 @@ const (
 	healthy     condition = "healthy"
 	locked      condition = "locked"
 	frozen      condition = "frozen"
+	hangingUp   condition = "hanging up" // as a proxy without a server does
 	refusing    condition = "refusing"
 	unreachable condition = "unreachable"
 )
@@ -35,6 +37,7 @@ type simulatedServer struct {
 	mu        sync.Mutex // guards the fields below
 	condition condition
 	waiting   []net.Conn
+	dials     int
 }
 
 func simulate(t *testing.T, test func(*testing.T, *simulatedServer, *client)) {
@@ -56,9 +59,10 @@ func (s *simulatedServer) become(c condition) (waiting []net.Conn) {
 	return waiting
 }
 
-func (s *simulatedServer) dial(ctx context.Context, _, address string) (net.Conn, error) {
+func (s *simulatedServer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	s.mu.Lock()
 	c := s.condition
+	s.dials++
 	s.mu.Unlock()
 
 	switch {
@@ -73,16 +77,27 @@ func (s *simulatedServer) dial(ctx context.Context, _, address string) (net.Conn
 
 	near, far := net.Pipe()
 	go s.serve(far, c)
-	return near, nil
+	return addressedPipe{near, &net.UnixAddr{Net: network, Name: address}}, nil
 }
+
+// addressedPipe knows its server's address, to which pgx sends cancel requests.
+type addressedPipe struct {
+	net.Conn
+	server net.Addr
+}
+
+func (p addressedPipe) RemoteAddr() net.Addr { return p.server }
 
 func (s *simulatedServer) serve(conn net.Conn, c condition) {
 	defer io.Copy(io.Discard, conn)
 	first, err := pgproto3.NewBackend(conn, conn).ReceiveStartupMessage()
 	_, asksForTLS := first.(*pgproto3.SSLRequest)
+	_, cancels := first.(*pgproto3.CancelRequest)
 
 	switch {
 	case err != nil || c == frozen:
+	case cancels || c == hangingUp:
+		conn.Close()
 	case asksForTLS:
 		io.WriteString(conn, "N")
 	case c == locked:
@@ -97,6 +112,7 @@ func (s *simulatedServer) serve(conn net.Conn, c condition) {
 func admit(conn net.Conn) error {
 	backend := pgproto3.NewBackend(conn, conn)
 	backend.Send(&pgproto3.AuthenticationOk{})
+	backend.Send(&pgproto3.BackendKeyData{ProcessID: 1, SecretKey: make([]byte, 4)})
 	backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	return backend.Flush()
 }
@@ -168,6 +184,76 @@ func TestServerThatIsDownCausesNoPause(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFrozenPoolerLeavesTheNextOneItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		poolers := []*simulatedServer{{condition: frozen}, {condition: healthy}}
+		c := newClient(t, func(ctx context.Context, network, address string) (net.Conn, error) {
+			defer slices.Reverse(poolers)
+			return poolers[0].dial(ctx, network, address)
+		})
+
+		for _, want := range []error{context.DeadlineExceeded, nil} {
+			if err := c.logIn("host=127.0.0.1 sslmode=disable user=u password=p", time.Second); !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+			synctest.Wait()
+		}
+	})
+}
+
+func TestLoginThatFailsAtOnceIsNotKept(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulatedServer, c *client) {
+		s.become(hangingUp)
+		err := c.logIn(simulatedDSN, time.Second)
+		synctest.Wait()
+
+		if err == nil || s.dials != 1 {
+			t.Errorf("%v after %d connections, want an error after one", err, s.dials)
+		}
+	})
+}
+
+func TestSessionThatTimesOutIsNotKept(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulatedServer, c *client) {
+		s.become(healthy)
+		conn, err := c.session(simulatedDSN, time.Second)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := conn.Ping(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("got %v, want a timeout", err)
+		}
+
+		<-conn.CleanupDone()
+		synctest.Wait()
+		if open := c.open.Load(); open != 0 {
+			t.Errorf("%d sockets are kept", open)
+		}
+	})
+}
+
+func TestPauseHoldsUpNoCancelRequest(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulatedServer, c *client) {
+		s.become(healthy)
+		conn, err := c.session(simulatedDSN, time.Second)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close(t.Context())
+
+		s.become(locked)
+		if _, err := c.poll(time.Minute); !errors.Is(err, pgconnect.ErrLoginWaits) {
+			t.Fatalf("got %v, want a pause", err)
+		}
+		if err := conn.CancelRequest(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestPauseSkipsOnlyItsOwnAddress(t *testing.T) {

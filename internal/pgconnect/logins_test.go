@@ -38,6 +38,14 @@ func newClient(t *testing.T, dial pgconn.DialFunc) *client {
 }
 
 func (c *client) logIn(dsn string, timeout time.Duration) error {
+	conn, err := c.session(dsn, timeout)
+	if err == nil {
+		conn.Close(c.t.Context())
+	}
+	return err
+}
+
+func (c *client) session(dsn string, timeout time.Duration) (*pgconn.PgConn, error) {
 	config, err := pgconn.ParseConfig(dsn)
 	if err != nil {
 		c.t.Fatal(err)
@@ -54,11 +62,7 @@ func (c *client) logIn(dsn string, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 	defer cancel()
 	pgconnect.ShareTimeout(ctx, config)
-	conn, err := c.Connect(ctx, config)
-	if err == nil {
-		conn.Close(ctx)
-	}
-	return err
+	return c.Connect(ctx, config)
 }
 
 type countedSocket struct {
@@ -90,7 +94,7 @@ func TestLockedDatabasePausesLoginsUntilItIsFree(t *testing.T) {
 		"trust":          "host=127.0.0.1 sslmode=disable user=postgres",
 		"password":       "host=127.0.0.1 sslmode=disable user=plain password=secret",
 		"TLS":            "host=127.0.0.1 sslmode=require user=plain password=secret",
-		"Unix socket":    "user=postgres host=" + server.SocketFolder(),
+		"Unix socket":    "user=postgres password=unneeded host=" + server.SocketFolder(),
 		"two hosts":      "user=postgres host=127.0.0.1," + server.SocketFolder(),
 		"only a primary": "host=127.0.0.1 user=postgres target_session_attrs=read-write",
 	} {

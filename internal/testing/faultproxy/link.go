@@ -38,7 +38,11 @@ func (l *link) closeLocked() {
 // run forwards data until both directions have ended.
 func (l *link) run(ctx context.Context) {
 	p := l.proxy
-	p.running.Go(func() { l.up.fill(ctx, l.client, p.fromClient) })
+	p.clients.Add(1)
+	p.running.Go(func() {
+		defer p.clients.Add(-1)
+		l.up.fill(ctx, l.client, p.fromClient)
+	})
 	if server := l.dial(ctx); server != nil {
 		p.running.Go(func() { l.down.fill(ctx, server, p.fromServer) })
 		var ends sync.WaitGroup

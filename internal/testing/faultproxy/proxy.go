@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,6 +21,7 @@ type Proxy struct {
 	address  *net.TCPAddr
 	gate     *gate // opened and closed only with mu held
 	running  sync.WaitGroup
+	clients  atomic.Int32
 
 	mu        sync.Mutex // guards the fields below and those of each link; lock it before direction.busy
 	links     map[*link]struct{}
@@ -128,6 +130,9 @@ func (p *Proxy) Sent() []byte {
 	defer p.mu.Unlock()
 	return slices.Clone(p.sent)
 }
+
+// Clients returns the number of connections that are open on the side of the clients.
+func (p *Proxy) Clients() int { return int(p.clients.Load()) }
 
 // Close closes all connections and waits for all goroutines. A second Close does nothing.
 func (p *Proxy) Close() {
