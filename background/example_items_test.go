@@ -11,8 +11,8 @@ import (
 	"github.com/plexsphere/leader-exporter/background"
 )
 
-// If the Timeout cuts this job short, its retry mails only the remaining invoices. A crash, a handover or a lost
-// answer can still repeat the mail in progress, unless the mail service takes an idempotency key.
+// If the Timeout cuts this job short, its retry mails only the remaining invoices. A crash, a handover, a lost answer
+// or a failed UPDATE can still repeat the mail in progress, unless the mail service takes an idempotency key.
 func ExampleTimeout() {
 	var bg *background.Runner // made with background.New
 	var pool *pgxpool.Pool
