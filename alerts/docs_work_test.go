@@ -25,16 +25,26 @@ func TestRuleOfTheManualFiresOnlyWhileWorkStandsStill(t *testing.T) {
 	}{
 		"it stops twice": {
 			[]watchedReplica{{always, "60+60x9 600x39 3060+60x9 3600x39 6060+60x20"}, standby},
-			[]span{{29, 50}, {79, 100}},
+			[]span{{34, 50}, {84, 100}},
 		},
-		"it never begins": {[]watchedReplica{{always, "0x59 3660+60x60"}, standby}, []span{{20, 60}}},
+		"it never begins": {[]watchedReplica{{always, "0x59 3660+60x60"}, standby}, []span{{25, 60}}},
 		"a restart does not help": {
-			[]watchedReplica{{always, "60+60x9 600x9 0x79 6060+60x20"}}, []span{{29, 100}},
+			[]watchedReplica{{always, "60+60x9 600x9 0x79 6060+60x20"}}, []span{{34, 100}},
 		},
 		"the next leader fails too": {
 			[]watchedReplica{{"1x34 stale", "60+60x9 600x24 stale"}, {"0x36 1x83", "0x99 6060+60x20"}},
-			[]span{{29, 100}},
+			[]span{{34, 100}},
 		},
+		"an outage does not delay it": {
+			[]watchedReplica{{"1x11 _x10 1x98", "60+60x9 600x1 _x10 0x77 6060+60x20"}}, []span{{34, 100}},
+		},
+		"a restart follows each success": {
+			replicas: []watchedReplica{{"1x59 stale", "60 0x21 1380 0x21 2760 0x12 stale"}},
+		},
+		"it starts late after a long time without a leader": {
+			replicas: []watchedReplica{{"1x9 0x49 1x60", "60+60x9 600x63 4500+60x46"}},
+		},
+		"it is new":           {replicas: []watchedReplica{{always, "_x40 0x13 3300+60x66"}}},
 		"it works":            {replicas: []watchedReplica{{always, works}, standby}},
 		"it runs rarely":      {replicas: []watchedReplica{{"1x59 stale", "0x14 900x14 1800x14 2700x14 stale"}}},
 		"nobody leads":        {replicas: []watchedReplica{{"1x9 0x49 1x60", "60+60x9 600x49 3660+60x60"}}},
@@ -75,6 +85,57 @@ func TestRuleOfTheManualFiresOnlyWhileWorkStandsStill(t *testing.T) {
 			runTests(t, manual.Block(t, "yaml", workStopped), test.String())
 		})
 	}
+}
+
+// The service is scaled to zero for eight hours each night. Its job succeeds on the first day, and then on the fifth.
+func TestRuleOfTheManualRemembersADailyJobThroughOutages(t *testing.T) {
+	t.Parallel()
+	const night = " _x96 "
+	success := "0x11 3600x179" + night + strings.Repeat("0x191"+night, 3) + "0x11 349200x179"
+	rule := strings.ReplaceAll(manual.Block(t, "yaml", workStopped), "15m", "26h")
+
+	runTests(t, rule, fmt.Sprintf(`
+rule_files: [%s]
+evaluation_interval: 5m
+tests:
+- interval: 5m
+  input_series:
+  - {series: 'plexsphere_background_leader{deployment="prod"}', values: %s}
+  - {series: 'leader_work_last_success_timestamp_seconds{deployment="prod",work="outbox"}', values: %s}
+  promql_expr_test:
+  - {expr: &firing 'count(ALERTS{alertstate="firing"})', eval_time: 27h}
+  - {expr: *firing, eval_time: 27h10m, exp_samples: [{labels: '{}', value: 1}]}
+  - {expr: *firing, eval_time: 44h}
+  - {expr: *firing, eval_time: 48h10m, exp_samples: [{labels: '{}', value: 1}]}
+  - {expr: *firing, eval_time: 96h10m, exp_samples: [{labels: '{}', value: 1}]}
+  - {expr: *firing, eval_time: 97h}
+`, shipped, strings.Repeat("1x191"+night, 5), success))
+}
+
+func TestStepsOfTheManualRevealAWrongGaugeOfWork(t *testing.T) {
+	t.Parallel()
+	rule := manual.Block(t, "yaml", workStopped)
+	first := manual.Block(t, "promql", "leader_work_last_success_timestamp_seconds")
+	second := strings.Replace(parseRules(t, rule)[0].Expr, "<=", ">", 1)
+
+	runTests(t, rule, fmt.Sprintf(`
+rule_files: [%s]
+tests:
+- interval: 1m
+  input_series:
+  - {series: 'plexsphere_background_leader{deployment="right"}', values: 1x20}
+  - {series: 'plexsphere_background_leader{deployment="typo"}', values: 1x20}
+  - {series: 'plexsphere_background_leader{deployment="flat"}', values: 1x20}
+  - {series: 'leader_work_last_success_timestamp_seconds{deployment="right",work="outbox"}', values: 0+60x20}
+  - {series: 'leader_work_last_success_timestamp_seconds{deployment="typo",work="outbx"}', values: 0+60x20}
+  - {series: 'leader_work_last_success_timestamp_seconds{deployment="flat",work="outbox"}', values: 0x20}
+  promql_expr_test:
+  - expr: %q
+    exp_samples: [{labels: '{deployment="right"}', value: 0}, {labels: '{deployment="flat"}', value: 0}]
+  - expr: %q
+    eval_time: 15m
+    exp_samples: [{labels: '{deployment="right",work="outbox"}', value: 900}]
+`, shipped, "max by (deployment) ("+first+")", second))
 }
 
 func TestRuleForStoppedWorkFitsTheOtherRecipes(t *testing.T) {
