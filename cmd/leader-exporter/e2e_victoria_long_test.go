@@ -4,10 +4,13 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,12 +19,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/plexsphere/leader-exporter/dashboards"
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
-// The rules are the shipped ones, and VictoriaMetrics keeps its default delays.
+// The rules are the shipped ones, and the flags are those of the manual.
 func TestLongVictoriaMetricsPagesForNoLeaderAndTwo(t *testing.T) {
 	t.Parallel()
 	shared := pgtest.Database(t)
@@ -46,17 +51,15 @@ scrape_configs:
       - {targets: ["$ONE", "$TWO"], labels: {deployment: two}}
       - {targets: ["$ONE", "`+freeAddress(t)+`"], labels: {deployment: wrong-port}}`))
 
-	rig.Start(t, exec.Command("victoria-metrics",
-		"-httpListenAddr="+m["STORE"], "-storageDataPath="+t.TempDir(), "-promscrape.config="+jobs)).IsForeign = true
-	rig.Start(t, exec.Command("vmalert", strings.Fields(m.expand(`-httpListenAddr=$VMALERT -notifier.url=http://$MANAGER
-		-datasource.url=http://$STORE -remoteWrite.url=http://$STORE
-		-rule=../../deploy/prometheus/background-leader.rules.yaml`))...)).IsForeign = true
+	startVictoriaMetrics(t, m, jobs)
 
 	// The takeover comes first, so its false page would be due no later than the real one.
 	for _, r := range []*servedReplica{old, last} {
 		pgtest.Eventually(t, 2*patience, "the leader is scraped", func() (bool, string) { return r.scrapes.Load() > 2, "" })
 		r.stop()
 	}
+
+	sendDashboardQueries(t, m["STORE"])
 
 	pager.await(t, `"alertname":"BackgroundLeaderMissing","deployment":"none"`)
 	pager.await(t, `"alertname":"BackgroundLeaderMultiple","deployment":"two"`)
@@ -70,6 +73,49 @@ scrape_configs:
 	active, err := get(t.Context(), "http://"+m["STORE"]+pendingOrFiring)
 	if !strings.Contains(active, `"none"`) || strings.Contains(active+pager.got.String(), `"takeover"`) {
 		t.Errorf("want an alert for the outage, and none for the takeover: %v\n%s\n%s", err, active, &pager.got)
+	}
+}
+
+// startVictoriaMetrics runs the manual's commands with the test's addresses and files.
+func startVictoriaMetrics(t *testing.T, m monitoring, jobs string) {
+	own := strings.NewReplacer(
+		"127.0.0.1:8428", m["STORE"], "127.0.0.1:8880", m["VMALERT"], "127.0.0.1:9093", m["MANAGER"],
+		"=victoria", "="+t.TempDir(), "scrape.yml", jobs,
+		"'rules/*.yml'", "../../deploy/prometheus/background-leader.rules.yaml")
+	commands := strings.NewReplacer("\\\n", "", "&", "").Replace(manual.Block(t, "sh", "vmalert"))
+
+	for command := range strings.Lines(commands) {
+		words := strings.Fields(command)
+		for i, word := range words {
+			words[i] = own.Replace(word)
+		}
+		rig.Start(t, exec.Command(words[0], words[1:]...)).IsForeign = true
+	}
+}
+
+// sendDashboardQueries fails the test for each query that the store refuses.
+func sendDashboardQueries(t *testing.T, store string) {
+	variables := strings.NewReplacer("${deployment:regex}", ".*", "${lock:regex}", ".*", "${check_interval}", "5",
+		"$__rate_interval", "1m", "$__interval", "15s", "$__range", "1h")
+	files, _ := dashboards.Files()
+
+	for name, dashboard := range files {
+		queries := regexp.MustCompile(`"expr": (".*")`).FindAllSubmatch(dashboard, -1)
+		if len(queries) == 0 {
+			t.Errorf("%s has no query", name)
+		}
+
+		for _, quoted := range queries {
+			var query string
+			if err := json.Unmarshal(quoted[1], &query); err != nil {
+				t.Fatal(err)
+			}
+
+			address := "http://" + store + "/api/v1/query?query=" + url.QueryEscape(variables.Replace(query))
+			if answer, err := get(t.Context(), address); err != nil {
+				t.Errorf("%s: %v\n%s", name, err, answer)
+			}
+		}
 	}
 }
 

@@ -22,7 +22,8 @@ func pollPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Poll duration", unit: units.Seconds,
 		queries: []query{
-			rangeQuery("mean, {{target}}", pollDuration()), rangeQuery("99 %, {{target}}", pollQuantile("0.99")).in(purple),
+			rangeQuery("median, {{target}}", pollQuantile("0.5")),
+			rangeQuery("99 %, {{target}}", pollQuantile("0.99")).in(purple),
 		},
 		description: "How long polls take. While a poll reads pg_locks, other sessions may wait to acquire locks.",
 	}.lines()
