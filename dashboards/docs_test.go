@@ -118,11 +118,19 @@ func TestGrafanaFilesFitTogether(t *testing.T) {
 	}
 	_, provider := read("provisioning/dashboards/leader-exporter.yaml")
 	_, compose := read("demo/compose.yaml")
+	makefile, err := os.ReadFile("../dev/plugin.mk")
+	if err != nil {
+		t.Fatal(err)
+	}
 	provided := 0
 	for _, volume := range compose.Services.Grafana.Volumes {
 		from, to, _ := strings.Cut(volume, ":")
 		if _, err := os.Stat(folder + "demo/" + from); err != nil && !strings.Contains(from, "/dist") { // make builds dist
 			t.Error(err)
+		}
+		built, isBuilt := strings.CutPrefix(from, "../../../dist/")
+		if isBuilt && !strings.Contains(string(makefile), "\ndist/"+built+":") {
+			t.Errorf("make does not build %s", from)
 		}
 		if strings.HasPrefix(to, provider.Providers[0].Options.Path+"/") {
 			provided++
