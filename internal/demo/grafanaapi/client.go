@@ -75,7 +75,7 @@ func (c *Client) Call(ctx context.Context, method, path string, body, into any) 
 		return nil
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("%s %s: %w", method, path, err)
+		return fmt.Errorf("%s %s: %w: %.300s", method, path, err, text)
 	}
 	return nil
 }
