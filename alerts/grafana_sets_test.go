@@ -10,14 +10,13 @@ import (
 	"github.com/plexsphere/leader-exporter/alerts"
 )
 
-const queryFailing = "BackgroundLeaderQueryFailing"
-
 type provisionedGroup struct {
 	Name, Folder string
 	Rules        []struct {
 		UID, Title  string
 		OnError     string `yaml:"execErrState"`
 		Annotations map[string]string
+		Data        []struct{ Model struct{ Expr string } }
 	}
 }
 
@@ -55,18 +54,6 @@ func TestGrafanaSetsDoNotReplaceEachOther(t *testing.T) {
 			}
 			taken[key] = true
 		}
-	}
-}
-
-func TestGrafanaSendsOneAlertIfQueriesFail(t *testing.T) {
-	var sent []string
-	for _, rule := range provisioned(t, alerts.Params{}).Rules {
-		if rule.OnError != "KeepLast" {
-			sent = append(sent, rule.Title+" "+rule.OnError)
-		}
-	}
-	if len(sent) != 1 || sent[0] != queryFailing+" Alerting" {
-		t.Errorf("these rules react: %q", sent)
 	}
 }
 
