@@ -16,6 +16,9 @@ import (
 	"github.com/plexsphere/leader-exporter/grafana-plugin/pkg/exporter"
 )
 
+// checkURL is the advice for a URL at which something other than the API responds. That can still be the exporter.
+const checkURL = "Check the URL's host, port and path. Leave out /metrics and /api/v1."
+
 // CheckHealth reports whether the exporter works. If it does not, the message describes the cause and how to fix it.
 func (d *Datasource) CheckHealth(ctx context.Context, _ *backend.CheckHealthRequest) (*backend.CheckHealthResult,
 	error,
@@ -88,7 +91,7 @@ func (d *Datasource) explain(ctx context.Context, err error) string {
 	case d.configErr != nil:
 		return "Invalid settings: " + err.Error() + "."
 	case errors.Is(err, exporter.ErrNotJSON):
-		return "The server at this URL is not leader-exporter."
+		return "The response is not from the API of leader-exporter. " + checkURL
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "Connection refused. Check that the exporter is running and that the port is correct."
 	case errors.As(err, &resolve):
@@ -116,7 +119,7 @@ func (d *Datasource) explainStatus(ctx context.Context, status *exporter.StatusE
 			strings.Contains(metrics, "leader_exporter_build_info") {
 			return "This version of leader-exporter has no /api/v1/locks. Install a newer version."
 		}
-		return "The server at this URL is not leader-exporter (404 for /api/v1/locks)."
+		return "The API of leader-exporter is not at this URL (404). " + checkURL
 	case http.StatusServiceUnavailable:
 		return "The exporter or a proxy in front of it is busy or stopping: " + status.Error() + "."
 	}

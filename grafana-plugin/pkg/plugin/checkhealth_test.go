@@ -130,8 +130,10 @@ func TestHealthCheckReportsCause(t *testing.T) {
 		}, true, "all up"},
 		"403":          {backend.DataSourceInstanceSettings{URL: serve(t, status(403))}, false, "403"},
 		"503":          {backend.DataSourceInstanceSettings{URL: serve(t, status(503))}, false, "busy"},
-		"no exporter":  {backend.DataSourceInstanceSettings{URL: serve(t, page)}, false, "not leader-exporter"},
-		"404":          {backend.DataSourceInstanceSettings{URL: serve(t, status(404))}, false, "not leader-exporter"},
+		"no exporter":  {backend.DataSourceInstanceSettings{URL: serve(t, page)}, false, "port and path"},
+		"404":          {backend.DataSourceInstanceSettings{URL: serve(t, status(404))}, false, "port and path"},
+		"scrape URL":   {backend.DataSourceInstanceSettings{URL: good.url + "/metrics"}, false, "Leave out /metrics"},
+		"API URL":      {backend.DataSourceInstanceSettings{URL: good.url + "/api/v1"}, false, "port and path"},
 		"old API":      {backend.DataSourceInstanceSettings{URL: serve(t, old)}, false, "Install a newer version"},
 		"no target up": {backend.DataSourceInstanceSettings{URL: noTarget.url}, false, "all of its targets are down"},
 		"slow": {
