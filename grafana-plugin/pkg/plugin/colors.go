@@ -9,7 +9,8 @@ import (
 // grey is the color of unknown values. Grafana has no name for it.
 const grey = "#8e8e8e"
 
-// stateColors maps each state to its color. All timelines of a response share it, so a holder has one color everywhere.
+// stateColors maps each state to its color. All timelines of a response copy their colors from the same map, so a
+// holder has one color everywhere.
 type stateColors data.ValueMapper
 
 func newStateColors() stateColors {

@@ -114,13 +114,13 @@ func (d *Datasource) stats(ctx context.Context, q query) (data.Frames, error) {
 }
 
 func (d *Datasource) annotations(ctx context.Context, q query) (data.Frames, error) {
-	lines, notices, err := d.lockTimelines(ctx, q)
+	set, err := d.lockTimelines(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	frame := annotationsFrame(lines)
+	frame := annotationsFrame(set.lines)
 	frame.Meta.ExecutedQueryString = q.executedQuery("api/v1/terms")
-	frame.AppendNotices(notices...)
+	frame.AppendNotices(set.notices...)
 	return data.Frames{frame}, nil
 }
 
