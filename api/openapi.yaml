@@ -38,7 +38,9 @@ paths:
         - $ref: "#/components/parameters/lock"
         - name: from
           in: query
-          description: Only terms that ended after this time, or have not ended.
+          description: >-
+            Only terms that ended after this time, or have not ended. A term of an earlier cluster or key has no end,
+            and counts until another term of its lock and target replaces it.
           schema: {type: string, format: date-time}
         - name: to
           in: query
@@ -321,12 +323,14 @@ components:
         end:
           type: string
           format: date-time
-          description: The first successful poll after the term. Omitted if no poll has seen the term end.
+          description: |
+            The first successful poll after the term. Omitted if no poll has seen the term end. After an outage, it can
+            be long after last_seen, and gaps has the time between them as unknown.
         ongoing:
           type: boolean
           description: |
             Whether this is the current term of a watched lock. If it is false and end is missing, the lock is no longer
-            watched, and the end of the term is unknown.
+            watched, or has another cluster or key now, and the end of the term is unknown.
         gaps:
           description: |
             Up to ten periods in which the holder is not known to have led, and up to ten between this term and the

@@ -119,4 +119,10 @@ func (i instant) compare(other instant) int {
 	return cmp.Or(cmp.Compare(i.seconds(), other.seconds()), cmp.Compare(i.nanoseconds, other.nanoseconds))
 }
 
-func (i instant) before(other instant) bool { return i.compare(other) < 0 }
+// before avoids compare, which is too slow for a query that tests every term.
+func (i instant) before(other instant) bool {
+	if i.seconds() != other.seconds() {
+		return i.seconds() < other.seconds()
+	}
+	return i.nanoseconds < other.nanoseconds
+}
