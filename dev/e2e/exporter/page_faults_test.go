@@ -11,6 +11,13 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
+// bannerStaysInView scrolls down a long page, and reports whether the banner is at the top of the window.
+const bannerStaysInView = `(() => {
+	document.querySelector("footer").style.height = "300vh";
+	scrollTo(0, innerHeight);
+	return scrollY > 0 && document.elementFromPoint(innerWidth / 2, 10).id === "connection";
+})()`
+
 func TestStatusPageRecoversFromFaults(t *testing.T) {
 	db := pgtest.Database(t)
 	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
@@ -40,6 +47,9 @@ func TestStatusPageRecoversFromFaults(t *testing.T) {
 	} {
 		fault.Store(handler)
 		b.awaitText(t, "#connection", "does not answer")
+		if !eval[bool](t, b, bannerStaysInView) {
+			t.Errorf("the exporter %s, but a scrolled page does not show the banner", name)
+		}
 		fault.Store(http.HandlerFunc(exporter.ServeHTTP))
 		pgtest.Eventually(t, patience, "the page recovers from an exporter that "+name, func() (bool, string) {
 			text := eval[string](t, b, `document.querySelector("#connection").innerText`)

@@ -163,3 +163,18 @@ func TestStatusPageBeginsWithWhoLeads(t *testing.T) {
 		}
 	}
 }
+
+func TestTableOfHoldersSaysThatItIsCut(t *testing.T) {
+	r := newRig(t, "one")
+	terms := []lockwatch.Term{termOf("early", 8000, 7000)}
+	for i := 10; i > 0; i-- {
+		terms = append(terms, termOf("late", 100*i, 100*i-50))
+	}
+	r.poll(t, "one", free(terms...))
+
+	for path, want := range map[string]bool{"/": true, "/?range=1h": false} {
+		if page := pageText(r.get(path)); strings.Contains(page, "These are only the newest 10.") != want {
+			t.Errorf("%s: want the note that the table is cut: %v\n%s", path, want, page)
+		}
+	}
+}

@@ -271,3 +271,41 @@ func TestPageListsTheNewestGapsAndDrawsAll(t *testing.T) {
 		t.Errorf("want 5 gaps in the list and 7 on the timeline:\n%s", page)
 	}
 }
+
+func TestPageListsLongUnknownPeriods(t *testing.T) {
+	a := streak{9000, "a", "leads"}
+	b := streak{100, "b", "leads"}
+	for name, tc := range map[string]struct {
+		streaks []streak
+		want    string
+	}{
+		"an outage":             {[]streak{a, {399, "", ""}, b}, "Unknown for 5 minutes, from 1999-12-31 23:53:20 UTC"},
+		"from before the range": {[]streak{a, {7299, "", ""}, b}, "Unknown for 2 hours, from 1999-12-31 21:58:20 UTC"},
+		"before the range":      {[]streak{a, {7299, "", ""}, {4000, "b", "leads"}}, ""},
+		"a restart":             {[]streak{a, {158, "", ""}, b}, ""},
+		"an unverified holder":  {[]streak{a, {399, "c", "unverified"}, b}, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, "one")
+			r.watch(t, 0, tc.streaks...)
+
+			if got := regexp.MustCompile(`Unknown for .*? UTC`).FindString(pageText(r.get("/?range=1h"))); got != tc.want {
+				t.Errorf("%s: the page lists %q, want %q", name, got, tc.want)
+			}
+		})
+	}
+}
+
+func TestUnknownPeriodsDisplaceNoGap(t *testing.T) {
+	r := newRig(t, "one")
+	streaks := []streak{{1000, "a", "leads"}, {900, "a", "silent"}, {800, "a", "leads"}}
+	for i := 7; i > 0; i-- {
+		streaks = append(streaks, streak{100 * i, "", ""}, streak{100*i - 70, "a", "leads"})
+	}
+	r.watch(t, 0, streaks...)
+
+	list := regexp.MustCompile(`"gaps">\n(<li class="unknown">Unknown.*\n){5}<li>Gap.*\n<li>And 2 more`)
+	if page := r.get("/").Body.String(); !list.MatchString(page) {
+		t.Errorf("want 5 of 7 unknown periods in the list, and the gap:\n%s", page)
+	}
+}
