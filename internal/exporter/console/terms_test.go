@@ -89,3 +89,35 @@ func TestTermIsOngoingOnlyWhilePollsSeeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainTableCountsNoOutageAtTheEndOfATerm(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	gap := func(from, to int64, cause history.Cause) *[]history.Gap {
+		return &[]history.Gap{{Start: at(from), End: at(to), Cause: cause}}
+	}
+	for name, tc := range map[string]struct {
+		lastSeen int64
+		gaps     *[]history.Gap
+		lasted   string
+		lateEnds int
+	}{
+		"an outage":                     {30, gap(30, 40, history.Unknown), "30s", 1},
+		"a short outage":                {13, gap(31, 40, history.Unknown), "40s", 0},
+		"an outage that it survived":    {25, gap(5, 25, history.Unknown), "40s", 0},
+		"an outage after it":            {25, gap(40, 90, history.Unknown), "40s", 0},
+		"slow polls":                    {25, &[]history.Gap{}, "40s", 0},
+		"an unverified holder":          {1, gap(0, 40, history.Unverified), "40s", 0},
+		"an old release":                {39, nil, "40s", 0},
+		"an old release with an outage": {13, nil, "13s", 1},
+	} {
+		term := status.Term{Start: at(0), LastSeen: at(tc.lastSeen), End: new(at(40)), Gaps: tc.gaps}
+		var out strings.Builder
+		printed, err := console.PrintTerms(&out, "table", history.Query{}, func(history.Query) (status.TermsResponse, error) {
+			return status.TermsResponse{Terms: []status.Term{term}}, nil
+		})
+
+		if err != nil || printed.LateEnds != tc.lateEnds || !strings.Contains(out.String(), ":40.000Z  "+tc.lasted+" ") {
+			t.Errorf("%s: want %s and %d late ends, got %+v, %v and\n%s", name, tc.lasted, tc.lateEnds, printed, err, &out)
+		}
+	}
+}
