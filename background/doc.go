@@ -14,9 +14,9 @@
 // the leader's work ends with it. Work that fails is tried again until it succeeds. At a stop, running work has 20
 // seconds to finish.
 //
-// After a network fault, an old leader can work beside the new one for a few seconds. The transaction of CronTx is
-// guarded: PostgreSQL refuses its commit if another replica has taken over. In other work, write with
-// [leader.BeginFunc] to get the same guard.
+// After a network fault, an old leader can work beside the new one, within the limits in docs/leader.md. The
+// transaction of CronTx is guarded: PostgreSQL refuses its commit if another replica has taken over. In other work,
+// write with [leader.BeginFunc] to get the same guard.
 //
 // Metrics go to the default registry of Prometheus. Serve /metrics yourself, so that the alerts can see the work.
 //

@@ -60,13 +60,8 @@
 //   - [ErrOtherDatabase]: use the database of the lock, or protect the write with the fence.
 //
 // A commit that was given up may go on waiting in the server, for a lock or a synchronous standby. So that such commits
-// cannot use up the server's connections, BeginFunc fails at once in two cases:
-//
-//   - For one loop or job, while two of its commits wait.
-//   - For all work, while the commits of N different loops and jobs wait. N is the pool's MaxConns, but at least four.
-//
-// The error names their sessions, and the work resumes when they end. Outside of a named loop or job, each function
-// that you pass counts as one loop, so callers that share a helper can stop each other. [Guard] has no such limit.
+// cannot use up the server's connections, BeginFunc fails at once while too many of them wait. The error names their
+// sessions, and the work resumes when they end. Rule R35 in docs/maintainers/rules.md has the limits. [Guard] has none.
 //
 // To set the isolation level, use [BeginTxFunc], or run SET TRANSACTION as your first statement. At repeatable read,
 // run any LOCK before your first query, savepoint or call of tx.Conn. Each of them takes the snapshot, which would miss
@@ -94,20 +89,6 @@
 //
 // # Yielding
 //
-// A leader yields if one of these faults has lasted for six checks:
-//
-//   - Its pool has not provided a connection since the term began.
-//   - All connections of its pool are closed, and new logins fail.
-//   - The service has closed the pool, and work has failed.
-//
-// It releases the lock, and does not ask for it for two CheckIntervals. If nobody takes over, it leads again, and waits
-// before it yields again. That wait doubles each time, up to an hour.
-//
-// It does not yield in these cases:
-//
-//   - The pool has worked in this term, and is now full. A leak looks the same as a burst of requests.
-//   - The pool has worked in this term, and one of its hooks now rejects connections.
-//   - Logins fail, but the service still holds a connection of the pool, as for LISTEN.
-//   - The jobs use another pool than the election, and only that one fails.
-//   - Its role was dropped or has lost its privileges, but the pool's connections have not reached MaxConnLifetime.
+// A leader whose pool cannot provide a connection yields: it releases the lock for a short time, so that another
+// replica can take over. "If the pool fails" in docs/leader.md says when it does, and rule R40 has the mechanism.
 package leader

@@ -25,17 +25,11 @@
 //
 // # When a holder is silent
 //
-// The first rule that matches says how long a holder may send no statement:
+// The section of that name in docs/exporter.md says how long a holder may send no statement. The lock's check_interval
+// there is [Lock.CheckInterval], the top-level one is [Config.CheckInterval], and none is [NoHeartbeat].
 //
-//   - If [Lock.CheckInterval] is set, it has two such intervals, or no limit with [NoHeartbeat].
-//   - If it uses package leader, it has twice [Config.CheckInterval] or twice its measured interval, whichever is
-//     longer.
-//   - If the key begins with 1886156915/, it has twice Config.CheckInterval.
-//   - Any other holder has five times Config.CheckInterval.
-//
-// Measuring the interval takes about two checks. Until then, the Watcher allows five minutes. It cannot measure if it
-// polls too rarely to see each check, or if the real interval is less than half the configured one. That rarely
-// matters, because PostgreSQL ends the session of such a holder after four silent intervals.
+// Measuring a replica's interval takes about two checks. The Watcher cannot measure it if it polls too rarely to see
+// each check, or if the real interval is less than half the configured one.
 //
 // If the Watcher cannot see a holder's statements, it cannot detect that the holder is silent or waiting. If it
 // only cannot see the transactions for which the holder waits, it needs two polls.
