@@ -49,8 +49,9 @@ func requireSilence(t *testing.T, command runbook.Command, values map[string]str
 	})
 }
 
-// The rules remember a deployment for a time, and a ticket can follow the page when that time is over.
-func TestSilenceOfARemovedDeploymentOutlastsTheRulesMemory(t *testing.T) {
+// The rules remember a deployment for a time, and a ticket can follow the page when that time is over. Each
+// silence begins at minute 0, and the change takes ten minutes.
+func TestSilencesOutlastTheRulesMemory(t *testing.T) {
 	commands, err := runbook.ReadAll(folder)
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +61,8 @@ func TestSilenceOfARemovedDeploymentOutlastsTheRulesMemory(t *testing.T) {
 		t.Fatal("no runbook silences a removed deployment")
 	}
 	silence := regexp.MustCompile(`(?s)--duration=(\w+) .*alertname=~"(.*?)"`).FindStringSubmatch(commands[i].Text)
+	_, guide := manual.Page(t, "silence expire")
+	_, rollback, _ := strings.Cut(guide, "## Roll back")
 	rules, file := manual.Root(t)+"/deploy/prometheus/background-leader.rules.yaml", t.TempDir()+"/test.yaml"
 	if err := os.WriteFile(file, fmt.Appendf(nil, `
 rule_files: [%q]
@@ -72,10 +75,36 @@ tests:
     promql_expr_test:
       - {eval_time: 1h, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}
       - {eval_time: %s, expr: 'ALERTS or count_over_time(ALERTS{alertname!~%q, alertstate="firing"}[1d])'}
-`, rules, silence[1], silence[2]), 0o600); err != nil {
+  - name: a rollback to replicas without the gauge
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod"}', values: 1x9 stale}
+      - {series: 'leader_lock_up{deployment="prod"}', values: 1x600}
+    promql_expr_test:
+      - {eval_time: 1h, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: %s, expr: ALERTS}
+  - name: a return to an older timeline
+    interval: 1m
+    input_series:
+      - {series: 'leader_lock_timeline{deployment="prod",lock="background-leader"}', values: 2x9 1x590}
+      - {series: 'leader_lock_held{deployment="prod",lock="background-leader"}', values: 1x600}
+    promql_expr_test:
+      - {eval_time: 1h, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: %s, expr: ALERTS}
+`, rules, silence[1], silence[2],
+		silenceLength(t, rollback), silenceLength(t, page(t, "BackgroundLeaderOnOldPrimary"))), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if out, err := rig.Promtool(t, "test", "rules", file); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+func silenceLength(t *testing.T, text string) string {
+	t.Helper()
+	match := regexp.MustCompile(`--duration=(\w+)`).FindStringSubmatch(text)
+	if match == nil {
+		t.Fatalf("no --duration in:\n%s", text)
+	}
+	return match[1]
 }
