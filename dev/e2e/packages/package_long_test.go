@@ -231,10 +231,19 @@ func (m machine) testRPM(t *testing.T) {
 func TestPackagedBytesAreReproducible(t *testing.T) {
 	const sums = "sha256sum dist/*.deb dist/*.rpm"
 	before := host(t, "sh", "-c", sums)
-	host(t, "sh", "-c", "find deploy dashboards LICENSE -type f -exec touch {} + -exec chmod g+w {} +")
-	defer host(t, "sh", "-c", "find deploy dashboards LICENSE -type f -exec chmod g-w {} +")
-	host(t, "make", "packages")
-	if diff := cmp.Diff(before, host(t, "sh", "-c", sums)); diff != "" {
+
+	// The copy has the checkout's version and its uncommitted changes, but new times and other modes.
+	folder := t.TempDir()
+	host(t, "sh", "-ec", `
+		git clone --quiet --no-checkout . "$0"
+		git ls-files -z --cached --others --exclude-standard |
+			tar --create --null --ignore-failed-read --files-from=- bin/nfpm | tar --extract --touch --directory="$0"
+		cd "$0"
+		git reset --quiet
+		chmod -R g+w deploy dashboards LICENSE
+		make --old-file=bin/nfpm packages`, folder)
+
+	if diff := cmp.Diff(before, host(t, "sh", "-c", `cd "$0" && `+sums, folder)); diff != "" {
 		t.Errorf("the second build differs (-first +second):\n%s", diff)
 	}
 }
