@@ -15,7 +15,8 @@ func TestShippedRulesUseDefaultParams(t *testing.T) {
 
 // The Prometheus Operator scrapes and evaluates every 30 seconds by default.
 func TestRulesInHelmChartUseIntervalsOfPrometheusOperator(t *testing.T) {
-	const unread = "# No template reads this file. It shows what the chart makes of formulas.yaml by default.\n"
+	const unread = "# Made from alerts/ by make generate.\n" +
+		"# No template reads this file. It shows what the chart makes of formulas.yaml by default.\n"
 	golden.Require(t, "../../deploy/helm/leader-exporter/files/"+shipped, unread+mustRules(t, alerts.Params{
 		ScrapeInterval: 30 * time.Second, EvaluationInterval: 30 * time.Second,
 	}))

@@ -103,5 +103,6 @@ func TestChangesReportsEachStateOnce(t *testing.T) {
 }
 
 func TestOpenAPIFileIsTheOneThatIsServed(t *testing.T) {
-	golden.Require(t, "../openapi.yaml", get(api.New(api.Config{}), "/api/v1/openapi.yaml"))
+	const header = "# Made from internal/exporter/web/openapi.yaml by make generate. DO NOT EDIT.\n"
+	golden.Require(t, "../openapi.yaml", header+get(api.New(api.Config{}), "/api/v1/openapi.yaml"))
 }

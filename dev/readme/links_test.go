@@ -177,7 +177,7 @@ func TestLinksOfReleasesWork(t *testing.T) {
 		"high-availability.md#connection-string", "loops.md#give-long-jobs-more-time",
 		"loops.md#hand-over-during-a-deployment", "loops.md#in-kubernetes", "schedule.md#the-tables",
 		"runbooks/BackgroundLeaderMissing.md#roll-back-or-hand-over", "alert-reference.md#other-rule-evaluators",
-		"doctor.md#victoriametrics-and-other-stores",
+		"doctor.md#victoriametrics-and-other-stores", "maintenance.md#remove-a-deployment",
 	} {
 		document, fragment, _ := strings.Cut("docs/"+link, "#")
 		if text, exists := texts[document]; !exists || fragment != "" && !anchors(text)[fragment] {

@@ -35,7 +35,7 @@ manifest() {
 	if [ "$mode" = write ]; then
 		cp "$scratch/new" "$file"
 	elif ! diff -u "$file" "$scratch/new"; then
-		echo "$file differs from the chart; to accept the change, run make generate" >&2
+		echo "$file differs from the chart; edit only the chart, and run make generate" >&2
 		exit 1
 	fi
 }

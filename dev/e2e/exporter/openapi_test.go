@@ -106,9 +106,13 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 		},
 		"jobs": {response("/api/v1/jobs"), web.JobsResponse{}},
 		"Job":  {schema("Job"), jobs.Job{}}, "JobsProblem": {schema("JobsProblem"), jobs.Problem{}},
-		"Gap":  {schema("Gap"), history.Gap{}},
+		"Gap": {schema("Gap"), history.Gap{}}, "Removed": {schema("Removed"), status.Removed{}},
 		"Term": {schema("Term"), status.Term{}}, "Problem": {schema("Problem"), web.Problem{}},
 	} {
+		if allowsMore := tc.schema.AdditionalProperties.Has; allowsMore != nil && !*allowsMore {
+			t.Errorf("%s: the file forbids the fields that a later release may add", name)
+		}
+
 		var properties, required []string
 		for field := range reflect.TypeOf(tc.value).Fields() {
 			property, option, _ := strings.Cut(field.Tag.Get("json"), ",")

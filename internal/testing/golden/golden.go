@@ -36,11 +36,11 @@ func Require(tb testing.TB, name, got string) {
 		tb.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		target := "generate"
+		advice := `it is generated, so edit only its source, and run "make generate"`
 		if filepath.IsLocal(name) {
-			target = "golden"
+			advice = `to accept the change, run "make golden"`
 		}
-		tb.Errorf("%s differs (-want +got); to accept the change, run make %s\n%s", path, target, diff)
+		tb.Errorf("%s differs (-want +got); %s\n%s", path, advice, diff)
 	}
 }
 
