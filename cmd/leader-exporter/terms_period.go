@@ -19,7 +19,7 @@ func (p period) limits(now time.Time) (from, to time.Time) {
 	from = p.from.time(now)
 	to = p.to.time(now)
 
-	// The status page cuts its times off, so a term begins a little after the start that the page shows.
+	// The status page and the table cut their times off, so a term begins a little after the start that they show.
 	if from.Equal(to) {
 		to = to.Add(p.to.precision)
 	}
@@ -44,6 +44,9 @@ func (m *moment) time(now time.Time) time.Time {
 
 func (m *moment) set(text string) (err error) {
 	*m, err = parseMoment(strings.TrimSpace(text))
+	if strings.ContainsAny(text, ".,") { // it has a fraction of a second
+		m.precision = time.Millisecond
+	}
 	return err
 }
 
@@ -90,14 +93,9 @@ func parseWithZone(text, zone string) (moment, bool) {
 		"2006-01-02T15:04":    time.Minute,
 	} {
 		at, err := time.ParseInLocation(layout+zone, text, time.UTC)
-		if err != nil {
-			continue
+		if err == nil {
+			return moment{at: at, precision: precision}, true
 		}
-
-		if strings.ContainsAny(text, ".,") { // it has a fraction of a second
-			precision = 0
-		}
-		return moment{at: at, precision: precision}, true
 	}
 
 	return moment{}, false

@@ -10,7 +10,7 @@ import (
 func briefTerm(t *testing.T) string {
 	t.Helper()
 	return "--history.path=" + string(newTestFile(t, `{"target":"t","datname":"db","lock":"l","pid":1,`+
-		`"start":"2020-12-02T15:04:05.4Z","last_seen":"2020-12-02T15:04:05.6Z","end":"2020-12-02T15:04:05.8Z"}`+"\n"))
+		`"start":"2020-12-02T15:04:05.4009Z","last_seen":"2020-12-02T15:04:05.6Z","end":"2020-12-02T15:04:05.8Z"}`+"\n"))
 }
 
 func TestTermsFindsATermByAPastedTime(t *testing.T) {
@@ -27,8 +27,9 @@ func TestTermsFindsATermByAPastedTime(t *testing.T) {
 		"2020-12-02T10:04:05-0500":          1,
 		"2020-12-02 15:04:05.5 +0000 UTC":   1,
 		"2020-12-02 23:04:05.5 +0800 CST":   1,
-		"2020-12-02 15:04:05.000 +0000 UTC": 0, // a fraction is exact
-		"2020-12-02T15:04:05Z":              0, // and so is RFC 3339
+		"2020-12-02 15:04:05.000 +0000 UTC": 0, // a fraction stands for a millisecond
+		"2020-12-02T15:04:05Z":              0, // whole seconds in RFC 3339 are exact
+		"2020-12-02T15:04:05.400Z":          1, // as terms prints it
 		"2020-12-02T16:04:05.5+01:00":       1,
 	} {
 		code, out, problem := command(t, "terms", file, "--output=json", "--from="+text, "--to="+text)
