@@ -72,20 +72,28 @@ func TestTableOfManyTermsIsAlignedAndCheap(t *testing.T) {
 
 // An exporter that has lost its server still calls the last term ongoing.
 func TestTermIsOngoingOnlyWhilePollsSeeIt(t *testing.T) {
-	for ago, want := range map[time.Duration]string{0: "Z ongoing 1m0s led", time.Hour: "Z unknown at least 1m0s led"} {
-		seen := time.Now().Add(-ago)
+	for want, tc := range map[string]struct {
+		ago  time.Duration
+		gaps bool
+	}{
+		"Z ongoing 1m0s":              {0, false},
+		"Z unknown 1m0s":              {time.Hour, false},
+		"Z ongoing 1m0s led":          {0, true},
+		"Z unknown at least 1m0s led": {time.Hour, true},
+	} {
+		seen := time.Now().Add(-tc.ago)
 		start := seen.Add(-time.Minute)
 		term := status.Term{
 			PID: 1, StartedAfter: new(start.Add(-time.Second)), Start: start, LastSeen: seen, Ongoing: true,
 			Gaps: &[]history.Gap{},
 		}
 		var out strings.Builder
-		_, err := console.PrintTerms(&out, "table", history.Query{Gaps: true},
+		_, err := console.PrintTerms(&out, "table", history.Query{Gaps: tc.gaps},
 			func(history.Query) (status.TermsResponse, error) {
 				return status.TermsResponse{Terms: []status.Term{term}}, nil
 			})
 		if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
-			t.Errorf("last seen %v ago: want %q, got %v and\n%s", ago, want, err, &out)
+			t.Errorf("last seen %v ago: want %q, got %v and\n%s", tc.ago, want, err, &out)
 		}
 	}
 }
