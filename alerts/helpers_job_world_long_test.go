@@ -14,6 +14,7 @@ type job struct {
 	fails                 span // runs that end in this time
 	hangs                 int  // runs that begin after this time never end
 	crashes               bool // each run ends its process
+	idle                  bool // no run begins
 	paused                span
 	rollouts              int  // the time between two
 	dropped               int  // from then on, no replica has the job
@@ -67,7 +68,7 @@ func (j job) play(end int) world {
 			s.running, s.ended, s.failures, s.ok = false, now, 0, s.ok+1
 			s.due = j.dueAfter(s.began)
 			s.next = s.due
-		case !s.running && now >= s.next && !j.paused.has(now) && j.isOn(w.replicas[s.leader], now):
+		case !s.running && !j.idle && now >= s.next && !j.paused.has(now) && j.isOn(w.replicas[s.leader], now):
 			s.running, s.began, s.ended = true, now, 0
 		}
 		states[now] = s

@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: warning, deployment: prod}
             exp_annotations:
               summary: Standby replicas of deployment prod cannot get the leader lock.
-              description: For at least 5m, most attempts of 2 replicas of deployment prod to get the leader lock have failed. They cannot take over when the leader stops. Their logs say why.
+              description: For at least 5m, most attempts to get the leader lock have failed on 2 of the replicas of deployment prod. Such a replica cannot take over when the leader stops. Its log says why.
               runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderStandbyFailing.md
   - name: several deployments and elections
     interval: 1m
@@ -56,6 +56,15 @@ tests:
       - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderStandbyFailing", alertstate="firing"})
         eval_time: 16m
         exp_samples: [{labels: '{deployment="prod", election="mail"}', value: 1}]
+  - name: a scrape meets a short gap
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x8 0 1'}
+      - {series: 'plexsphere_background_leader_failed_attempts_total{deployment="prod", instance="b"}', values: '0+12x10'}
+    promql_expr_test:
+      - expr: sum by (deployment, election) (ALERTS{alertname="BackgroundLeaderStandbyFailing", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{deployment="prod"}', value: 1}]
   - name: one port serves a sum of 2
     interval: 1m
     input_series:

@@ -73,6 +73,22 @@ tests:
           - {labels: '{deployment="prod", loop="repaired"}', value: 1}
           - {labels: '{deployment="stage", loop="no-election"}', value: 4}
           - {labels: '{deployment="prod", loop="rollout"}', value: 4}
+  - name: a former leader's failure counts for three minutes, or until a pass succeeds
+    interval: 1m
+    input_series:
+      - {series: 'plexsphere_background_leader{instance="a"}', values: '1 0x4'}
+      - {series: 'plexsphere_background_loop_consecutive_failures{instance="a", loop="broken"}', values: '1 0x4'}
+      - {series: 'plexsphere_background_loop_ticks_total{instance="b", loop="broken", result="ok"}', values: '0x5'}
+      - {series: 'plexsphere_background_loop_ticks_total{instance="a", loop="broken", result="lost"}', values: '0 1x4'}
+      - {series: 'plexsphere_background_loop_consecutive_failures{instance="a", loop="repaired"}', values: '1 0x4'}
+      - {series: 'plexsphere_background_loop_ticks_total{instance="b", loop="repaired", result="ok"}', values: '0 1x4'}
+      - {series: 'plexsphere_background_loop_consecutive_failures{instance="a", loop="healthy"}', values: '0x5'}
+    promql_expr_test:
+      - expr: sum by (loop) (count_over_time(ALERTS{alertname="BackgroundLoopFailing", alertstate="pending"}[1h]))
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{loop="broken"}', value: 4}
+          - {labels: '{loop="repaired"}', value: 1}
   - name: the exporter's verdict is failing
     interval: 1m
     input_series:
