@@ -103,6 +103,21 @@ func TestPollIsIndependentOfEncodingAndSettings(t *testing.T) {
 	}
 }
 
+// The library plpgsql is no compiler, so a statement fails if the server tries to compile it.
+func TestReadingIsNeverCompiled(t *testing.T) {
+	server := pgtest.Cluster(t, pgserver.Options{
+		Settings: map[string]string{"jit": "on", "jit_above_cost": "10", "jit_provider": "plpgsql"},
+	})
+	dsn := server.DSN("postgres")
+	if _, err := connectAs(t, dsn, "").Exec(t.Context(), "SELECT count(*) FROM pg_locks"); err == nil {
+		t.Fatal("the server does not try to compile a query of pg_locks")
+	}
+
+	if _, err := newWatcher(t, leaderLock(dsn)).Poll(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
 // remoteConn is a loopback connection that claims to lead to another machine.
 type remoteConn struct{ net.Conn }
 
