@@ -85,6 +85,8 @@ func (d *Datasource) explain(ctx context.Context, err error) string {
 	switch {
 	case errors.Is(err, exporter.ErrNoAddress):
 		return "Enter the URL of an exporter, such as http://leader-exporter:18861."
+	case errors.As(err, &resolve): // before isTLS, which would match the end of a name such as exporter-tls
+		return "Cannot resolve the host name: " + resolve.Error() + "."
 	case isTLS(err):
 		return "TLS error: " + err.Error() +
 			". Check the scheme of the URL, the CA certificate, the server name and the client certificate."
@@ -94,8 +96,6 @@ func (d *Datasource) explain(ctx context.Context, err error) string {
 		return "The response is not from the API of leader-exporter. " + checkURL
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "Connection refused. Check that the exporter is running and that the port is correct."
-	case errors.As(err, &resolve):
-		return "Cannot resolve the host name: " + resolve.Error() + "."
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, context.DeadlineExceeded):
 		return "The exporter did not respond in time. Check for a firewall, or increase the timeout."
 	default:

@@ -99,6 +99,7 @@ func TestHealthCheckReportsCause(t *testing.T) {
 		"bad address":  {backend.DataSourceInstanceSettings{URL: "exporter:18861"}, false, "Enter the URL"},
 		"refused":      {backend.DataSourceInstanceSettings{URL: gone.URL}, false, "Connection refused"},
 		"no such host": {backend.DataSourceInstanceSettings{URL: "http://exporter.invalid"}, false, "annot "},
+		"tls in host":  {backend.DataSourceInstanceSettings{URL: "http://no..such-tls"}, false, "annot "},
 		"unknown CA":   {backend.DataSourceInstanceSettings{URL: tls.URL}, false, "TLS error"},
 		"own CA": {backend.DataSourceInstanceSettings{
 			URL: tls.URL, JSONData: []byte(`{"tlsAuthWithCACert": true}`),
