@@ -39,8 +39,8 @@ paths:
         - name: from
           in: query
           description: >-
-            Only terms that ended after this time, or have not ended. A term of an earlier cluster or key has no end,
-            and counts until another term of its lock and target replaces it.
+            Only terms that ended after this time, or have not ended. A term of an earlier cluster or key counts
+            only until another term of its lock and target replaces it.
           schema: {type: string, format: date-time}
         - name: to
           in: query

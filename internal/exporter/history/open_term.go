@@ -3,13 +3,13 @@ package history
 import "slices"
 
 // No poll ends a term of a cluster or key that the exporter no longer watches, because its session may still hold that
-// lock. Such a term stays open, so queries must infer from the other terms when it ceased to count.
+// lock. Such a term stays open until a rollback, so queries must infer from the other terms when it ceased to count.
 
 // maxTermsUntilResumed is how far back a query looks for a term that has resumed. Without a limit, each query about the
 // present would read all terms twice.
 const maxTermsUntilResumed = 100
 
-// isReplaced reports whether, at that time, a term of another cluster or key had taken the place of the open term i.
+// isReplaced reports whether, at that time, a term of another cluster or key had taken the place of the term i.
 // terms are all terms of its lock. A term of the same cluster and key proves nothing: after the server's clock was set
 // back, older terms follow the current one.
 func isReplaced(terms []*record, i int, at instant) bool {
