@@ -67,6 +67,7 @@ commonLabels: {}
 commonAnnotations: {}
 
 # The request fits one target. The limit fits 500 with a full history, and a check beside them: see docs/performance.md.
+# With too low a CPU limit, many targets cannot follow a failover. "Size the exporter" on that page has the figures.
 resources:
   requests: {cpu: 10m, memory: 32Mi}
   limits: {memory: 256Mi}
