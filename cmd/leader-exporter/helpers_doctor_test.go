@@ -44,6 +44,7 @@ func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buf
 		"BALANCER": serveGauge(t, "GAUGE 1", "GAUGE 0"),
 		"CACHE":    serveGauge(t, "GAUGE 1\nGAUGE_clock_timestamp_seconds 1e9"),
 		"RELAY":    serveGauge(t, "GAUGE{instance=\"a\"} 1\nGAUGE{instance=\"b\"} 0\npush_time_seconds 1"),
+		"OTEL":     serveHandler(t, serveAsCollector),
 		"PAGER":    serveHandler(t, func(_ http.ResponseWriter, r *http.Request) { io.Copy(pages, r.Body) }),
 		"HELD":     held.DSN, "FREE": pgtest.Database(t).DSN, "RULES": quickPages(t),
 		"HOT_STANDBY": pgtest.Standby(t, pgtest.Cluster(t, pgserver.Options{}), pgserver.Options{}).DSN("postgres"),
@@ -158,6 +159,22 @@ func serveGauge(tb testing.TB, pages ...string) (address string) {
 		page := "# TYPE GAUGE gauge\n" + pages[int(scrapes.Add(1))%len(pages)]
 		fmt.Fprintln(w, strings.ReplaceAll(page, "GAUGE", "plexsphere_background_leader"))
 	})
+}
+
+// serveAsCollector serves gauges as OpenTelemetry's Collector 0.165 does: pushed ones with and without send_timestamps,
+// and ones that it has scraped.
+func serveAsCollector(w http.ResponseWriter, _ *http.Request) {
+	const gauge, labels = "plexsphere_background_leader", `{deployment=%[1]q,job=%[1]q,instance="%[2]d"} `
+
+	fmt.Fprintln(w, "# TYPE", gauge, "gauge")
+	for leads := range 2 {
+		fmt.Fprintf(w, gauge+labels+"%[2]d\n", "otel-default", leads)
+		fmt.Fprintf(w, gauge+labels+"%[2]d %[3]d\n", "otel-stamped", leads, time.Now().UnixMilli()-int64(leads))
+		fmt.Fprintf(w, gauge+labels+"%[2]d\n", "otel-scraped", leads)
+	}
+	for instance := range 2 {
+		fmt.Fprintf(w, "up"+labels+"1\n", "otel-scraped", instance)
+	}
 }
 
 // awaitDoctor runs doctor until it exits with this code, and its output matches the pattern. It never accepts a secret

@@ -1,6 +1,12 @@
 package doctor
 
-import "math"
+import (
+	"math"
+	"slices"
+)
+
+// checkSDK ends the advice for replicas that count as one, or not at all.
+const checkSDK = " With OpenTelemetry, check service.instance.id, as in docs/gauge.md."
 
 // checkInstances looks for processes that the rules count as one.
 func checkInstances(f *facts, e *election) (findings []finding) {
@@ -26,6 +32,24 @@ func checkInstances(f *facts, e *election) (findings []finding) {
 	return findings
 }
 
+// checkRelays looks for gauges that have lost their timestamps. One gauge can match a scrape by chance, so all must. It
+// does not fail, because the relay may forget a dead leader in time.
+func checkRelays(f *facts, e *election) []finding {
+	isRestamped := func(s series) bool { return anyShares(f.restamped, s.labels, "job", "instance") }
+	hasOwnTarget := func(s series) bool { return len(f.targetsOf(s)) > 0 }
+
+	switch {
+	case len(e.gauges) == 0, slices.ContainsFunc(e.gauges, hasOwnTarget):
+		return nil
+	case every(e.gauges, isRestamped):
+		return found(notChecked, noLeader, "A relay serves the gauge of the job %s without its timestamp. If it repeats a "+
+			"dead leader's 1, that hides an outage, and a takeover pages you. In OpenTelemetry's Collector, set "+
+			"send_timestamps: true. In Prometheus, leave honor_timestamps on.", list(valuesOf(e.gauges, "job")))
+	default:
+		return checkRead(f.restampedErr, noLeader, "whether a relay keeps the gauge's timestamps")
+	}
+}
+
 // checkValues looks for gauges that do not show the state of one live process.
 func checkValues(f *facts, e *election) (findings []finding) {
 	counted := f.leaderLocks(e.own(f.newTerms))
@@ -43,12 +67,12 @@ func checkValues(f *facts, e *election) (findings []finding) {
 	}
 
 	for _, s := range e.gauges {
-		switch instance := s.label("instance"); {
+		switch instance := instanceName(s.labels); {
 		case f.newTermsErr != nil && s.flips() > 2:
 			findings = append(findings, unread(f.newTermsErr, twoLeaders, "the terms that could explain a changing gauge")...)
 		case float64(s.flips()) > 2*(terms+1): // each term explains two flips
 			findings = append(findings, found(fail, twoLeaders, "The gauge of %s has changed %d times in 10 minutes, "+
-				"more often than the leader. Scrape each process at its own address, not through a load balancer.",
+				"more often than the leader. Scrape each process at its own address, not through a load balancer."+checkSDK,
 				instance, s.flips())...)
 		case s.value() != math.Trunc(s.value()): // also NaN
 			findings = append(findings, found(fail, twoLeaders, "The gauge of %s is %v. Publish only 1 and 0.",

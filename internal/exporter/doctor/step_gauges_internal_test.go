@@ -27,6 +27,11 @@ func gaugeRows() []row {
 		}},
 		{"NaN", "yes no 1", "api-3 is NaN", func(s *setup) { s.replica(api3, 0, model.SampleValue(math.NaN())) }},
 		{"Pushgateway", "no yes 1", "Pushgateway", func(s *setup) { s.pushed = s.series(api1, 1) }},
+		{"relay without timestamps", "? yes 0", "send_timestamps", relayed(func(s *setup) { s.restamped = s.gauges })},
+		{"time of a scrape by chance", "yes yes 0", "", relayed(func(s *setup) { s.restamped = s.series(api1, 1) })},
+		{"unknown timestamps", "? yes 0", "whether a relay", relayed(func(s *setup) { s.restampedErr = errRefused })},
+		{"unknown timestamps of others", "yes yes 0", "", func(s *setup) { s.restampedErr = errRefused }},
+		{"no instance", "yes no 1", "unnamed instance is", func(s *setup) { s.replica(api3+`instance=""`, 0, 0.5) }},
 		{"cached leader", "no yes 1", "cache.*api-1", func(s *setup) { s.frozen = s.series(api1, 1) }},
 		{"cached standby", "yes yes 0", "note replicas A cache", func(s *setup) { s.frozen = s.series(api2, 1) }},
 		{"shared job with an exporter", "yes yes 0", "", func(s *setup) { s.replica(api3+`election="mail"`, 1, 1) }},
@@ -36,4 +41,12 @@ func gaugeRows() []row {
 		{"two elections in a service", "yes yes 0", "ok", func(s *setup) { s.replica(api2+`election="mail"`, 1, 1) }},
 		{"rollout", "yes yes 0", "ok replicas 3", func(s *setup) { s.replica(api3, 1, 0, 1, 0) }},
 	}))
+}
+
+// relayed makes a change in a setup whose replicas are no targets.
+func relayed(change func(*setup)) func(*setup) {
+	return func(s *setup) {
+		s.targets = s.targetsOf(s.exporters[0])
+		change(s)
+	}
 }

@@ -46,6 +46,15 @@ scrape_configs:
       - {targets: [$DROPPED], labels: {deployment: dropped}}
       - {targets: [$BALANCER], labels: {deployment: balanced}}
       - {targets: [$RELAY], labels: {deployment: relayed}}
+  - {job_name: collector, honor_labels: true, relabel_configs: *shop, static_configs: [{targets: [$OTEL]}]}
+  - job_name: new-job
+    relabel_configs: *shop
+    metric_relabel_configs: [{target_label: job, replacement: renamed}]
+    static_configs: [{targets: *healthy, labels: {deployment: new-job}}]
+  - job_name: new-instance
+    relabel_configs: *shop
+    metric_relabel_configs: [{source_labels: [instance, job], target_label: instance}]
+    static_configs: [{targets: *healthy, labels: {deployment: new-instance}}]
   - job_name: again
     static_configs: [{targets: *healthy, labels: {deployment: good}}]
   - job_name: exporter
