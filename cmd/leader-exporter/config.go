@@ -16,20 +16,20 @@ import (
 func (p *program) load() (config.Config, error) {
 	c, err := config.Load(p.targets.File)
 	if err == nil && len(c.IgnoredVariables) > 0 {
-		p.fail("warning: using %s, not %s", c.Origin, strings.Join(c.IgnoredVariables, " or "))
+		p.warn("warning: using %s, not %s", c.Origin, strings.Join(c.IgnoredVariables, " or "))
 	}
 	if err != nil {
 		return c, err
 	}
 	for _, warning := range append(c.Warnings, p.targets.Overrides(c)...) {
-		p.fail("warning: %s", warning)
+		p.warn("warning: %s", warning)
 	}
 	for _, target := range c.Targets {
 		if keys := target.Source.IgnoredKeys(); len(keys) > 0 {
-			p.fail("warning: target %s: ignoring keys of the connection string: %s", target.Name, strings.Join(keys, ", "))
+			p.warn("warning: target %s: ignoring keys of the connection string: %s", target.Name, strings.Join(keys, ", "))
 		}
 		for _, warning := range target.Source.Warnings() {
-			p.fail("warning: target %s: %s", target.Name, warning)
+			p.warn("warning: target %s: %s", target.Name, warning)
 		}
 	}
 	return c, nil
@@ -46,7 +46,7 @@ func (p *program) checkConfig() int {
 		locks = append(locks, target.Locks...)
 	}
 	for _, name := range config.OwnNames(locks) {
-		p.fail("warning: the shipped alert rules ignore the lock %q: %s", name, ownNameHint)
+		p.warn("warning: the shipped alert rules ignore the lock %q: %s", name, ownNameHint)
 	}
 	fmt.Fprintf(p.stdout, "the configuration is valid: %s, %s\n", count(len(c.Targets), "target"),
 		count(len(locks), "lock"))

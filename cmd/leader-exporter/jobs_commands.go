@@ -27,10 +27,10 @@ func (c *jobsCommand) list(ctx context.Context) error {
 		return fmt.Errorf("election %q has no jobs: without --election, the list shows those of all", c.job.Election)
 	}
 	if lack := c.tables.WhyNoAttempts(jobs); lack != nil {
-		c.fail("warning: %v", lack)
+		c.warn("warning: %v", lack)
 	}
 	if c.isStandby(ctx) {
-		c.fail("warning: the server is a hot standby, on which a running job shows as interrupted")
+		c.warn("warning: the server is a hot standby, on which a running job shows as interrupted")
 	}
 	if err := console.PrintJobs(c.stdout, c.output, jobs, c.electionName); err != nil {
 		return fmt.Errorf("write output: %w", err)

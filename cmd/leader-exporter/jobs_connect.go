@@ -45,7 +45,7 @@ func (c *jobsCommand) findTables(ctx context.Context, file config.Config) error 
 		return err
 	case 1:
 		settings.Database = others[0]
-		c.fail("using the database %s, in which a lock has had a holder; --datname selects another", others[0])
+		c.warn("using the database %s, in which a lock has had a holder; --datname selects another", others[0])
 		return c.connect(ctx, settings)
 	default:
 		return fmt.Errorf("set --datname to one of %s", strings.Join(others, ", "))

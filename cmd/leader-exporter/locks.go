@@ -31,11 +31,11 @@ func (p *program) listLocks(ctx context.Context) int {
 		case server.InRecovery:
 			code = p.fail("%s: the server is a hot standby, which does not know the locks of the primary", prefix)
 		case len(server.Locks) == 0 && p.output != "json":
-			p.fail("%s: no advisory lock is held on this server: try again while your service works. "+
+			p.warn("%s: no advisory lock is held on this server: try again while your service works. "+
 				"If it is working now, it holds no lock on this server", prefix)
 		}
 		for _, hidden := range server.Hidden {
-			p.fail("%s: hint: %s", prefix, hidden)
+			p.warn("%s: hint: %s", prefix, hidden)
 		}
 	}
 	return code
