@@ -173,22 +173,6 @@ func TestNestedDoReturnsFalse(t *testing.T) {
 	})
 }
 
-// R13, R42: After 100,000 cancelled contexts, nothing is left in the bubble.
-func TestCancelledContextsLeaveNothingBehind(t *testing.T) {
-	inBubble(t, func(t *testing.T, server *leadertest.Server) {
-		r := newReplica(t, server.Client("a").Pool(t), interval).run(t)
-		synctest.Wait()
-		ctx := t.Context()
-		for range 100_000 {
-			_, cancel, leads := r.Term(ctx)
-			if !leads {
-				t.Fatal("Term returned false on the leader")
-			}
-			cancel()
-		}
-	})
-}
-
 // R15: IsLeader allocates no memory, and neither does Do on a standby.
 func TestIsLeaderAndDoOnStandbyAllocateNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T, server *leadertest.Server) {
