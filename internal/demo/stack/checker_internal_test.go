@@ -18,7 +18,7 @@ func unready(s Observation, probes ...string) Observation {
 }
 
 func TestCheckerAllowsOnlyTheDocumentedOverlap(t *testing.T) {
-	c := &checker{overlap: 4 * time.Second}
+	c := newChecker(4 * time.Second)
 	for _, s := range []Observation{
 		at(0, "a", "a"),
 		at(1*time.Second, "b", "a", "b"),
@@ -38,7 +38,7 @@ func TestCheckerAllowsOnlyTheDocumentedOverlap(t *testing.T) {
 }
 
 func TestCheckerReportsEachChangeOnce(t *testing.T) {
-	c := &checker{overlap: time.Second}
+	c := newChecker(time.Second)
 	for i, step := range []struct {
 		seen Observation
 		want string

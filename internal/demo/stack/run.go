@@ -35,7 +35,7 @@ func Run(ctx context.Context, cfg Config, stdout io.Writer) (err error) {
 		return err
 	}
 	s := &stack{
-		cfg: cfg, say: say, checker: checker{overlap: 2*cfg.CheckInterval + observeInterval},
+		cfg: cfg, say: say, checker: newChecker(2*cfg.CheckInterval + observeInterval),
 		stopped: make(map[string]time.Time), touring: cfg.Tour,
 	}
 	defer func() {
