@@ -38,33 +38,49 @@ func (p *parsed) warnOfDriver() {
 		p.ignored = append(p.ignored, "krbspn")
 	}
 
-	p.warnOfTLS()
+	all := attempts(p.config)
+	if i := slices.IndexFunc(all, func(a *pgconn.FallbackConfig) bool { return a.TLSConfig != nil }); i >= 0 {
+		p.warnOfTLS(all[i])
+	} else {
+		p.warnOfUnusedTLS()
+	}
 }
 
-func (p *parsed) warnOfTLS() {
-	all := attempts(p.config)
+// warnOfUnusedTLS warns of each key that asks for TLS, for a connection that never uses it, such as a Unix socket.
+func (p *parsed) warnOfUnusedTLS() {
 	mode := lookUp(p.written, "sslmode").value
-	at := slices.IndexFunc(all, func(a *pgconn.FallbackConfig) bool { return a.TLSConfig != nil })
-	if at < 0 {
-		for _, w := range p.written {
-			asksForTLS := w.key != "sslmode" || mode == "require" || strings.HasPrefix(mode, "verify")
-			if strings.HasPrefix(w.key, "ssl") && ruleFor(w.key).effect == "" && w.value != "" && asksForTLS {
-				p.warn("%s has no effect, because the connection has no TLS", w.key)
-			}
-		}
-		return
-	}
+	requiresTLS := mode == "require" || strings.HasPrefix(mode, "verify")
 
+	for _, w := range p.written {
+		switch {
+		case !strings.HasPrefix(w.key, "ssl"), w.value == "":
+		case ruleFor(w.key).effect != "": // pgx does not read the key, so its rule decides
+		case w.key == "sslmode" && !requiresTLS:
+		default:
+			p.warn("%s has no effect, because the connection has no TLS", w.key)
+		}
+	}
+}
+
+// warnOfTLS warns of the settings that pgx ignores or overrides in an attempt with TLS.
+func (p *parsed) warnOfTLS(attempt *pgconn.FallbackConfig) {
 	if !slices.Contains([]string{"", "postgres", "direct"}, p.config.SSLNegotiation) {
 		p.warn("sslnegotiation has no effect: want postgres or direct")
 	}
-	if root := lookUp(p.written, "sslrootcert"); root.value == "system" && mode != "" && mode != "verify-full" {
+
+	mode := lookUp(p.written, "sslmode").value
+	hasWeakerMode := mode != "" && mode != "verify-full"
+	if root := lookUp(p.written, "sslrootcert"); root.value == "system" && hasWeakerMode {
 		p.warn("%s=system overrides sslmode with verify-full", root.key)
 	}
-	if c := all[at].TLSConfig; c.RootCAs != nil && c.InsecureSkipVerify && c.VerifyPeerCertificate == nil {
+
+	acceptsAnyServer := attempt.TLSConfig.InsecureSkipVerify && attempt.TLSConfig.VerifyPeerCertificate == nil
+	if attempt.TLSConfig.RootCAs != nil && acceptsAnyServer {
 		p.warn("sslrootcert has no effect: set sslmode=verify-full")
 	}
-	if home, err := os.UserHomeDir(); err == nil && isVerified(all[at]) {
+
+	// libpq reads this list of revoked certificates even if no key names it.
+	if home, err := os.UserHomeDir(); err == nil && isVerified(attempt) {
 		if revoked := filepath.Join(home, ".postgresql", "root.crl"); input.CanReread(revoked) {
 			p.warn("%s has no effect: the exporter accepts revoked certificates", revoked)
 		}
