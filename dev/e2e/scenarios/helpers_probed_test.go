@@ -4,6 +4,7 @@ package scenarios_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
@@ -14,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/plexsphere/leader-exporter/internal/demo/stack"
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
@@ -167,15 +170,15 @@ func (d *probed) handOver(t *testing.T, cause func(leader, standby stack.Replica
 }
 
 // number waits for the value of a query.
-func (d *probed) number(t *testing.T, promql string) (value float64) {
+func (d *probed) number(t *testing.T, promql string) float64 {
 	t.Helper()
+	var response struct{ Data struct{ Result model.Vector } }
 	d.await(t, promql, func() (bool, string) {
 		answer, _, _ := d.Query(context.Background(), promql)
-		_, sample, _ := strings.Cut(answer, `"value":[`)
-		_, err := fmt.Sscanf(sample, `%f,"%f"`, new(float64), &value)
-		return err == nil, answer
+		err := json.Unmarshal([]byte(answer), &response)
+		return err == nil && len(response.Data.Result) > 0, answer
 	})
-	return value
+	return float64(response.Data.Result[0].Value)
 }
 
 // awaitRules waits until the rules have seen everything up to this time.
