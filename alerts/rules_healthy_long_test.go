@@ -116,7 +116,15 @@ func TestLongUnluckyRolloutsDoNotPage(t *testing.T) {
 					}
 					w.replicas[0].terms[0][0] = -hour * minute
 					w.replicas[1].terms = []span{{begins + (replicas-1)*pace + 2, forever}}
-					stories = append(stories, story{name: fmt.Sprint(replicas, pace, round), world: w})
+
+					// A long rollout looks like crashes until a scrape shows that its last leader has lasted a minute.
+					// docs/alert-limits.md states that.
+					s := story{name: fmt.Sprint(replicas, pace, round), world: w}
+					if unproven := (replicas-1)*pace + minute + interval; pace < minute && unproven > 6*minute {
+						s.may = []string{missing}
+						s.over = begins + unproven + 30
+					}
+					stories = append(stories, s)
 				}
 			}
 		}
