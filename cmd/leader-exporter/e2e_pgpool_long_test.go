@@ -40,6 +40,7 @@ failover_on_backend_shutdown = on
 const pgpoolCheckInterval = 3 * time.Second
 
 func TestLongAdviceForPgpoolKeepsTheLeaderWorking(t *testing.T) {
+	t.Parallel()
 	primary := pgtest.Cluster(t, pgserver.Options{})
 	db := pgtest.On(t, primary) // Pgpool-II never reuses its sessions in the database postgres
 	direct := db.Connect(t)
@@ -71,8 +72,8 @@ func TestLongAdviceForPgpoolKeepsTheLeaderWorking(t *testing.T) {
 	await("one term commits for five check intervals",
 		"SELECT EXISTS (SELECT FROM work GROUP BY fence HAVING max(at) - min(at) > $1)", 5*pgpoolCheckInterval)
 
-	t.Setenv("LEADER_EXPORTER_DSN", dsn)
-	if code, table, problems := command(t, "check"); code != exitOK || !strings.Contains(table, "/api-1 ") {
+	config := "--config.file=" + string(newTestFile(t, "targets: [{name: main, dsn: '"+dsn+"'}]"))
+	if code, table, problems := command(t, "check", config); code != exitOK || !strings.Contains(table, "/api-1 ") {
 		t.Errorf("check does not see the leader: exit code %d\n%s%s", code, table, problems)
 	}
 

@@ -13,8 +13,9 @@ import (
 
 // The server ends other requests after 30 seconds.
 func TestLongProfileTakesAsLongAsRequested(t *testing.T) {
-	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
-	e := startExporter(t, "--web.enable-pprof")
+	t.Parallel()
+	file := newTestFile(t, "targets: [{name: main, dsn: '"+pgtest.Database(t).DSN+"'}]")
+	e := startExporter(t, "--config.file="+string(file), "--web.enable-pprof")
 	begin := time.Now()
 	response, err := http.Get(e.url + "/debug/pprof/profile?seconds=32")
 	if err != nil {
