@@ -123,19 +123,32 @@ func (b *bench) buildProgram(ctx context.Context, module, name string) (string, 
 	return program, nil
 }
 
+// install builds an alternative, with its own dependencies.
+func (b *bench) install(ctx context.Context, program string) error {
+	b.logf("building %s", program)
+	cmd := exec.CommandContext(ctx, "go", "install", program)
+	cmd.Env = append(os.Environ(), "GOBIN="+b.folder)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("build %s: %w\n%s", program, err, out)
+	}
+	return nil
+}
+
 func (b *bench) logf(format string, args ...any) {
 	fmt.Fprintf(b.progress, "bench: "+format+"\n", args...)
 }
 
-// add adds a row to the table. It fails if a measurement has no samples.
-func (b *bench) add(r row) error {
-	if r.alternative == released {
-		r.alternative = releasePrefix + b.plan.release
+// add adds rows to the table. It fails if a measurement has no samples.
+func (b *bench) add(rows ...row) error {
+	for _, r := range rows {
+		if r.alternative == released {
+			r.alternative = releasePrefix + b.plan.release
+		}
+		if len(r.ours) == 0 || r.alternative != "" && len(r.theirs) == 0 {
+			return fmt.Errorf("%s, compared with %q: no samples", r.what, r.alternative)
+		}
+		b.rows = append(b.rows, r)
 	}
-	if len(r.ours) == 0 || r.alternative != "" && len(r.theirs) == 0 {
-		return fmt.Errorf("%s, compared with %q: no samples", r.what, r.alternative)
-	}
-	b.rows = append(b.rows, r)
 	return nil
 }
 

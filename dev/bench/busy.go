@@ -10,9 +10,9 @@ import (
 // statementsPerSecond is the pace of a busy holder.
 const statementsPerSecond = 100
 
-// busyHolder measures the CPU time for a holder that does not use the library, and works on the session that has the
+// measureBusy measures the CPU time for a holder that does not use the library, and works on the session that has the
 // lock. Each of its statements can be an unlock, so the exporter reads pg_locks in every poll.
-func (b *bench) busyHolder(ctx context.Context) error {
+func measureBusy(ctx context.Context, b *bench) error {
 	beds := make(map[watcher]*testbed)
 	defer func() {
 		for _, bed := range beds {

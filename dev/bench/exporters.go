@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -14,39 +13,67 @@ type samplesByName map[string]samples
 
 func (s samplesByName) add(name string, value float64) { s[name] = append(s[name], value) }
 
-// measureExporters measures scrapes and the delay of other sessions on servers with many locks. Before that, it
-// measures what a busy holder costs.
+// measureExporters measures the server's CPU time, scrapes and the delay of other sessions on servers with many locks.
 func measureExporters(ctx context.Context, b *bench) error {
-	if err := b.busyHolder(ctx); err != nil {
+	if err := b.install(ctx, burningPackage); err != nil {
 		return err
 	}
-	beds := make(map[string]*testbed)
+
+	beds := make(map[watcher]*testbed)
 	defer func() {
 		for _, bed := range beds {
 			bed.close(context.WithoutCancel(ctx))
 		}
 	}()
-	for _, name := range []string{"", ours, postgresExporter} {
-		bed, err := b.newTestbed(ctx, name, b.plan.locks, 0)
+	us, them := watcher{ours, time.Second}, watcher{burningExporter, time.Second}
+	scraped := []watcher{us, them, {postgresExporter, prometheusInterval}}
+	for _, w := range append([]watcher{{}, {burningExporter, prometheusInterval}}, scraped...) {
+		bed, err := b.newTestbed(ctx, w.name, b.plan.locks, w.every)
 		if err != nil {
 			return err
 		}
-		beds[name] = bed
+		beds[w] = bed
 	}
+
+	cpu, err := b.netCPU(ctx, beds, cpuTime.ofServer)
+	if err != nil {
+		return err
+	}
+	r := row{
+		what: fmt.Sprintf("CPU time of the server per minute, polling every 1s, %d locks", b.plan.locks), unit: "ms",
+		ours: cpu[us], alternative: them.name, theirs: cpu[them],
+	}
+	if err := b.add(r, withOrdinaryScrapes(r, cpu)); err != nil {
+		return err
+	}
+
+	if err := b.compareScrapes(ctx, beds, scraped); err != nil {
+		return err
+	}
+	return b.lockLatency(ctx, beds[us], beds[watcher{}])
+}
+
+// compareScrapes compares the scrapes of the first watcher with those of the others.
+func (b *bench) compareScrapes(ctx context.Context, beds map[watcher]*testbed, scraped []watcher) error {
 	median := samplesByName{}
 	for range b.plan.rounds {
-		for _, name := range []string{ours, postgresExporter} { // in turns, so that other load affects both
-			took, err := b.scrapes(ctx, beds[name].url)
+		for _, w := range scraped { // in turns, so that other load affects all
+			took, err := b.scrapes(ctx, beds[w].url)
 			if err != nil {
 				return err
 			}
-			median.add(name, quantile(took, 0.5))
+			median.add(w.name, quantile(took, 0.5))
 		}
 	}
-	return cmp.Or(b.add(row{
-		what: fmt.Sprintf("A scrape, %d locks", b.plan.locks), unit: "ms",
-		ours: median[ours], alternative: postgresExporter, theirs: median[postgresExporter],
-	}), b.lockLatency(ctx, beds[ours], beds[""]))
+
+	var rows []row
+	for _, w := range scraped[1:] {
+		rows = append(rows, row{
+			what: fmt.Sprintf("A scrape, %d locks", b.plan.locks), unit: "ms",
+			ours: median[scraped[0].name], alternative: w.name, theirs: median[w.name],
+		})
+	}
+	return b.add(rows...)
 }
 
 // cpuTime is the CPU time of an exporter and of its server.
@@ -55,7 +82,8 @@ type cpuTime struct {
 	ended            time.Duration // of the server's processes that have ended, such as closed connections
 }
 
-func (t cpuTime) total() time.Duration { return t.exporter + t.server + t.ended }
+func (t cpuTime) total() time.Duration    { return t.exporter + t.ofServer() }
+func (t cpuTime) ofServer() time.Duration { return t.server + t.ended }
 
 func (t cpuTime) since(earlier cpuTime) cpuTime {
 	return cpuTime{t.exporter - earlier.exporter, t.server - earlier.server, t.ended - earlier.ended}

@@ -21,7 +21,7 @@ type watcher struct {
 // measureFreshness compares programs that look at the lock equally often: all once a second, and all every 15 seconds.
 // Each has its own server. They run at the same time, so that other load on the machine affects all of them.
 func measureFreshness(ctx context.Context, b *bench) (err error) {
-	if err := b.buildPostgresExporter(ctx); err != nil {
+	if err := errors.Join(b.install(ctx, newerPackage), b.install(ctx, burningPackage)); err != nil {
 		return err
 	}
 	beds := make(map[watcher]*testbed)
@@ -32,7 +32,7 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 	}()
 	wanted := []watcher{{"", 0}, {baseline, time.Second}, {released, time.Second}}
 	for _, every := range []time.Duration{time.Second, prometheusInterval} {
-		for _, name := range []string{ours, sqlExporter, postgresExporter, newerPostgresExporter} {
+		for _, name := range []string{ours, sqlExporter, burningExporter, postgresExporter, newerPostgresExporter} {
 			wanted = append(wanted, watcher{name, every})
 		}
 	}
@@ -41,16 +41,9 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 			return err
 		}
 	}
-	cpu := make(map[watcher]samples)
-	for range b.plan.rounds {
-		used, err := b.cpuPerMinute(ctx, beds)
-		if err != nil {
-			return err
-		}
-		for w, all := range used {
-			alone := used[watcher{}].total() // a server without an exporter also uses some
-			cpu[w] = append(cpu[w], max(0, milliseconds(all.total()-alone)))
-		}
+	cpu, err := b.netCPU(ctx, beds, cpuTime.total)
+	if err != nil {
+		return err
 	}
 	scrapes, err := b.steadyScrapes(ctx, beds)
 	if err != nil {
@@ -65,22 +58,52 @@ func measureFreshness(ctx context.Context, b *bench) (err error) {
 }
 
 func (b *bench) addCPU(cpu map[watcher]samples) error {
-	add := func(every time.Duration, alternative string, maxRatio float64) error {
-		return b.add(row{
+	compare := func(every time.Duration, alternative string, maxRatio float64) row {
+		return row{
 			what: fmt.Sprint("CPU time per minute, polling every ", every), unit: "ms", maxRatio: maxRatio,
 			ours: cpu[watcher{ours, every}], alternative: alternative, theirs: cpu[watcher{alternative, every}],
-		})
+		}
 	}
-	return cmp.Or(
-		add(time.Second, sqlExporter, 0.2), add(time.Second, postgresExporter, 0), add(time.Second, newerPostgresExporter, 0),
-		add(time.Second, baseline, 0), add(time.Second, released, 1.05),
-		add(prometheusInterval, sqlExporter, 0), add(prometheusInterval, postgresExporter, 0),
-		add(prometheusInterval, newerPostgresExporter, 0),
+	return b.add(
+		compare(time.Second, burningExporter, 0),
+		withOrdinaryScrapes(compare(time.Second, burningExporter, 0), cpu),
+		compare(time.Second, sqlExporter, 0.2),
+		compare(time.Second, postgresExporter, 0),
+		compare(time.Second, newerPostgresExporter, 0),
+		compare(time.Second, baseline, 0),
+		compare(time.Second, released, 1.05),
+		compare(prometheusInterval, burningExporter, 0),
+		compare(prometheusInterval, sqlExporter, 0),
+		compare(prometheusInterval, postgresExporter, 0),
+		compare(prometheusInterval, newerPostgresExporter, 0),
 	)
 }
 
+// withOrdinaryScrapes returns the row that follows r. It has the same alternative as its users run it.
+func withOrdinaryScrapes(r row, cpu map[watcher]samples) row {
+	r.theirs = cpu[watcher{r.alternative, prometheusInterval}]
+	r.alternative = fmt.Sprint("the same, but only every ", prometheusInterval)
+	return r
+}
+
+// netCPU returns a part of each watcher's CPU time per minute, less that of the testbed without an exporter.
+func (b *bench) netCPU(ctx context.Context, beds map[watcher]*testbed, part func(cpuTime) time.Duration,
+) (map[watcher]samples, error) {
+	cpu := make(map[watcher]samples)
+	for range b.plan.rounds {
+		used, err := b.cpuPerMinute(ctx, beds)
+		if err != nil {
+			return nil, err
+		}
+		for w, all := range used {
+			cpu[w] = append(cpu[w], max(0, milliseconds(part(all)-part(used[watcher{}]))))
+		}
+	}
+	return cpu, nil
+}
+
 // cpuPerMinute measures the CPU time that each exporter and its server use in one minute, while Prometheus scrapes.
-// postgres_exporter looks at the lock when it is scraped, so it is scraped as often as it should look.
+// Some alternatives look at the lock when they are scraped, so they are scraped as often as they should look.
 func (b *bench) cpuPerMinute(ctx context.Context, beds map[watcher]*testbed) (map[watcher]cpuTime, error) {
 	before := make(map[watcher]cpuTime)
 	for w, bed := range beds {
@@ -96,7 +119,7 @@ func (b *bench) cpuPerMinute(ctx context.Context, beds map[watcher]*testbed) (ma
 		}
 		for w, bed := range beds {
 			interval := prometheusInterval
-			if w.name == postgresExporter || w.name == newerPostgresExporter {
+			if w.name == postgresExporter || w.name == newerPostgresExporter || w.name == burningExporter {
 				interval = w.every
 			}
 			if bed.url == "" || second%int(interval/time.Second) != 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,13 @@ import (
 
 // checkInterval is the check interval of both libraries. client-go needs a lease of whole seconds.
 const checkInterval = time.Second
+
+const (
+	// faultSpread is the time over which the faults are spread. A standby of client-go waits up to 2.2 intervals.
+	faultSpread = 3 * checkInterval
+	// startEvery keeps the pairs from delaying each other, and from using up the server's connections.
+	startEvery = 60 * time.Millisecond
+)
 
 // The faults. After a crash the kernel closes the sockets of the process. PostgreSQL notices this, but a Kubernetes
 // lease does not.
@@ -45,8 +53,7 @@ type handovers struct {
 	demoted, succeeded samplesByName
 }
 
-// measureHandover measures each fault with both libraries. All measurements run at the same time, because they mostly
-// wait.
+// measureHandover measures each fault with both libraries. The measurements overlap, because they mostly wait.
 func measureHandover(ctx context.Context, b *bench) error {
 	server, err := b.server(ctx, 0)
 	if err != nil {
@@ -65,13 +72,14 @@ func measureHandover(ctx context.Context, b *bench) error {
 		})
 	}
 	number := int32(0)
-	for _, fault := range []string{cleanStop, crash, partition} {
-		for n := range b.plan.losses {
+	for n := 0; n < b.plan.takeovers && ctx.Err() == nil; n++ {
+		for _, fault := range []string{cleanStop, crash, partition} {
 			number++
 			key := number
-			wait := moment(checkInterval, n, b.plan.losses)
+			wait := moment(faultSpread, n, b.plan.takeovers)
 			start(ourTimes, fault, wait, func() (pair, error) { return newElectors(ctx, server, key) })
 			start(theirTimes, fault, wait, func() (pair, error) { return newLeases(ctx) })
+			time.Sleep(startEvery)
 		}
 	}
 	if err := all.Wait(); err != nil {
@@ -80,14 +88,14 @@ func measureHandover(ctx context.Context, b *bench) error {
 	for _, fault := range []string{cleanStop, crash, partition} {
 		err := b.add(row{
 			what: "Until the next leader, after a " + fault, unit: "s", ours: ourTimes.succeeded[fault],
-			alternative: "client-go", theirs: theirTimes.succeeded[fault],
+			alternative: "client-go", theirs: theirTimes.succeeded[fault], isRough: true,
 		})
 		if err != nil {
 			return err
 		}
 	}
 	return b.add(row{
-		what: "Until the old leader stops leading, after a " + partition, unit: "s",
+		what: "Until the old leader stops leading, after a " + partition, unit: "s", isRough: true,
 		ours: ourTimes.demoted[partition], alternative: "client-go", theirs: theirTimes.demoted[partition],
 	})
 }
@@ -126,6 +134,15 @@ func (h *handovers) note(into samplesByName, fault string, begin time.Time) {
 	into.add(fault, time.Since(begin).Seconds())
 }
 
+// awaitStandbyStart waits until the first replica leads, and then for a random part of an interval. A standby in step
+// with its leader would always ask just after the leader's session has timed out, which is its best case.
+func awaitStandbyStart(ctx context.Context, firstLeads func() bool) error {
+	if err := eventually(ctx, "the first replica leads", firstLeads); err != nil {
+		return err
+	}
+	return pause(ctx, rand.N(checkInterval))
+}
+
 // electors is a pair of [leader.Elector]. The first one connects through a proxy.
 type electors struct {
 	proxy         *faultproxy.Proxy
@@ -156,7 +173,7 @@ func newElectors(ctx context.Context, server *pgserver.Server, key int32) (p *el
 		return p, err
 	}
 	p.all.Go(func() { _ = p.before.Run(first) })
-	if err := eventually(ctx, "the first replica leads", p.before.IsLeader); err != nil {
+	if err := awaitStandbyStart(ctx, p.before.IsLeader); err != nil {
 		return p, err
 	}
 	p.all.Go(func() { _ = p.after.Run(ctx) })
@@ -236,7 +253,7 @@ func newLeases(ctx context.Context) (*leases, error) {
 		return p, err
 	}
 	p.all.Go(func() { before.Run(first) })
-	if err := eventually(ctx, "the first replica leads", p.firstLeads.Load); err != nil {
+	if err := awaitStandbyStart(ctx, p.firstLeads.Load); err != nil {
 		p.close()
 		return p, err
 	}

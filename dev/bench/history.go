@@ -164,7 +164,8 @@ func measureHistory(ctx context.Context, b *bench) error {
 			name := operation + r.what
 			err = cmp.Or(err, b.add(row{
 				what: fmt.Sprintf("%s, %d terms", name, many), unit: r.unit, ours: got[many][name],
-				alternative: fmt.Sprintf("%d terms", few), theirs: got[few][name], maxRatio: 12,
+				alternative: fmt.Sprintf("%d terms", few), theirs: got[few][name],
+				maxRatio: 20, // linear growth gives about 10, and quadratic growth 100
 			}))
 		}
 	}

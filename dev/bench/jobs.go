@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -25,9 +24,10 @@ func (b *bench) memoryWithJobs(ctx context.Context) error {
 		return err
 	}
 	what := fmt.Sprintf("Peak memory, %d servers with %d jobs each and %d terms", b.plan.targets, storedJobs, b.plan.terms)
-	return cmp.Or(b.add(row{what: what, unit: "MiB", ours: samples{exporter}}), b.add(row{
-		what: "The same, plus that of `check`", unit: "MiB", ours: samples{exporter + check}, maxValue: chartLimit,
-	}))
+	return b.add(
+		row{what: what, unit: "MiB", ours: samples{exporter}},
+		row{what: "The same, plus that of `check`", unit: "MiB", ours: samples{exporter + check}, maxValue: chartLimit},
+	)
 }
 
 // bedWithJobs returns a testbed without an exporter. With no jobs, it has no tables either.
@@ -61,31 +61,36 @@ func measureJobs(ctx context.Context, b *bench) error {
 			if err != nil {
 				return err
 			}
-			beds[key(name, jobs)], bed.name = bed, name
+			bed.name = name
+			beds[key(name, jobs)] = bed
 			if err := b.startExporter(ctx, bed); err != nil {
 				return err
 			}
 		}
 	}
-	own, all := make(map[watcher]samples), make(map[watcher]samples)
+
+	own := make(map[watcher]samples)
+	all := make(map[watcher]samples)
 	for range b.plan.rounds {
 		used, err := b.cpuPerMinute(ctx, beds)
 		if err != nil {
 			return err
 		}
 		for w, t := range used {
-			own[w], all[w] = append(own[w], milliseconds(t.exporter)), append(all[w], milliseconds(t.total()))
+			own[w] = append(own[w], milliseconds(t.exporter))
+			all[w] = append(all[w], milliseconds(t.total()))
 		}
 	}
-	add := func(what string, cpu map[watcher]samples, jobs int, maxRatio float64) error {
-		return b.add(row{
+
+	compare := func(what string, cpu map[watcher]samples, jobs int, maxRatio float64) row {
+		return row{
 			what: what, unit: "ms", maxRatio: maxRatio,
 			ours: cpu[key(ours, jobs)], alternative: released, theirs: cpu[key(released, jobs)],
-		})
+		}
 	}
-	return cmp.Or(
-		add(fmt.Sprintf("CPU time of the exporter per minute, %d jobs", storedJobs), own, storedJobs, 1.05),
-		add("The same, plus that of the server", all, storedJobs, 0),
-		add("CPU time of the exporter per minute, no tables of jobs", own, 0, 1.05),
+	return b.add(
+		compare(fmt.Sprintf("CPU time of the exporter per minute, %d jobs", storedJobs), own, storedJobs, 1.05),
+		compare("The same, plus that of the server", all, storedJobs, 0),
+		compare("CPU time of the exporter per minute, no tables of jobs", own, 0, 1.05),
 	)
 }

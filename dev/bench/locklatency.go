@@ -1,16 +1,15 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
 )
 
-// lockLatency measures the slowest pg_try_advisory_lock call of another session, with and without the exporter. It also
-// measures lockQuery. Other load on the machine can delay a single call, so the result is the median of several rounds.
+// lockLatency measures the slowest pg_try_advisory_lock call of another session, with and without the exporter.
+// Other load on the machine can delay a single call, so the result is the median of several rounds.
 func (b *bench) lockLatency(ctx context.Context, watched, empty *testbed) error {
-	got, read := samplesByName{}, samples{}
+	got := samplesByName{}
 	for range b.plan.rounds {
 		for _, bed := range []*testbed{watched, empty} {
 			worst, err := b.slowestLock(ctx, bed)
@@ -19,19 +18,11 @@ func (b *bench) lockLatency(ctx context.Context, watched, empty *testbed) error 
 			}
 			got.add(bed.name, worst)
 		}
-		begin := time.Now()
-		if _, err := empty.admin.Exec(ctx, lockQuery); err != nil {
-			return err
-		}
-		read = append(read, milliseconds(time.Since(begin)))
 	}
-	return cmp.Or(
-		b.add(row{what: fmt.Sprintf("A query of `pg_locks`, %d locks", b.plan.locks), unit: "ms", ours: read}),
-		b.add(row{
-			what: fmt.Sprintf("Slowest `pg_try_advisory_lock` of another session, %d locks", b.plan.locks), unit: "ms",
-			ours: got[ours], alternative: "no exporter", theirs: got[empty.name],
-		}),
-	)
+	return b.add(row{
+		what: fmt.Sprintf("Slowest `pg_try_advisory_lock` of another session, %d locks", b.plan.locks), unit: "ms",
+		ours: got[ours], alternative: "no exporter", theirs: got[empty.name],
+	})
 }
 
 // slowestLock locks and unlocks repeatedly and returns the duration of the slowest call in milliseconds.

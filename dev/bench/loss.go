@@ -85,6 +85,6 @@ func (b *bench) addShare(ctx context.Context, bed *testbed, locks int) error {
 	}
 	return b.add(row{
 		what: fmt.Sprintf("Share of the server's time for polls, %d locks", locks), unit: "%",
-		ours: samples{now.shareSince(earlier)}, maxValue: 2,
+		ours: samples{now.shareSince(earlier)}, maxValue: 4, // the exporter aims at 2, so one period is often above that
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/signal"
 	"strings"
@@ -36,6 +37,7 @@ type plan struct {
 	locks     int           // additional advisory locks on a busy server
 	manyLocks int           // the same, for the time until the exporter notices that the leader is gone
 	losses    int           // samples of a loss of the leader, where they take little time
+	takeovers int           // samples of each fault
 	targets   int           // of one exporter
 	terms     int           // in a full history
 	views     int           // of the status page
@@ -50,7 +52,7 @@ type plan struct {
 func fullPlan() plan {
 	return plan{
 		rounds: 3, scrapes: 500, scraping: 2 * time.Second, minute: time.Minute, latency: 17 * time.Second,
-		locks: 100_000, manyLocks: 1_000_000, losses: 9, targets: 500, standbys: 300,
+		locks: 100_000, manyLocks: 1_000_000, losses: 9, takeovers: 500, targets: 500, standbys: 300,
 		window: 10 * time.Second, benchTime: "300ms", lossPoll: time.Second,
 		terms: 100_000, views: 10, refresh: 2 * time.Second,
 	}
@@ -62,7 +64,7 @@ func smokePlan() plan {
 		rounds: 1, scrapes: 5, scraping: 200 * time.Millisecond, minute: time.Second, latency: 200 * time.Millisecond,
 		locks: 100, manyLocks: 100, losses: 1, targets: 3, standbys: 3, window: time.Second, benchTime: "1x",
 		lossPoll: 100 * time.Millisecond, release: "HEAD", // a shallow clone has no other commit
-		terms: 100, views: 1,
+		terms: 100, views: 1, takeovers: 1,
 	}
 }
 
@@ -77,6 +79,7 @@ func parts() []part {
 		{"freshness", measureFreshness},
 		{"loss", measureLoss},
 		{"exporters", measureExporters},
+		{"busy", measureBusy},
 		{"memory", measureMemory},
 		{"reading", measureJobs},
 		{"history", measureHistory},
@@ -124,8 +127,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			return 2
 		}
 	}
-	klog.LogToStderr(false) // used by client-go
-	klog.SetOutput(io.Discard)
+	klog.SetSlogLogger(slog.New(slog.DiscardHandler)) // client-go logs an error for each fault
 	b := &bench{plan: fullPlan(), progress: stderr, output: stdout, page: *update, separateRun: *only != ""}
 	if *short {
 		b.plan = smokePlan()

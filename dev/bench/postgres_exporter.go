@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,19 +13,8 @@ const (
 	postgresExporter      = "Debian's postgres_exporter"
 	newerPostgresExporter = "postgres_exporter " + newerVersion
 	newerVersion          = "0.19.0"
+	newerPackage          = "github.com/prometheus-community/postgres_exporter/cmd/postgres_exporter@v" + newerVersion
 )
-
-// buildPostgresExporter builds the newer version, with its own dependencies.
-func (b *bench) buildPostgresExporter(ctx context.Context) error {
-	b.logf("building %s", newerPostgresExporter)
-	cmd := exec.CommandContext(ctx, "go", "install",
-		"github.com/prometheus-community/postgres_exporter/cmd/postgres_exporter@v"+newerVersion)
-	cmd.Env = append(os.Environ(), "GOBIN="+b.folder)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s: %w\n%s", newerPostgresExporter, err, out)
-	}
-	return nil
-}
 
 // postgresExporterCommand returns the command for one of the versions, with lockQuery as its only metric.
 func (b *bench) postgresExporterCommand(name, dsn, address string) (*exec.Cmd, error) {

@@ -17,18 +17,6 @@ func (s samples) median() float64 {
 	return sorted[len(sorted)/2]
 }
 
-// format returns the median with its unit, and the range unless its ends look the same.
-func (s samples) format(unit string) string {
-	text := withUnit(s.median(), unit)
-
-	lowest, highest := number(slices.Min(s)), number(slices.Max(s))
-	if lowest == highest {
-		return text
-	}
-
-	return fmt.Sprintf("%s (%s to %s)", text, lowest, highest)
-}
-
 // withUnit formats a value and its unit. A count has none.
 func withUnit(v float64, unit string) string { return strings.TrimSpace(number(v) + " " + unit) }
 
@@ -51,12 +39,40 @@ type row struct {
 	ours        samples
 	alternative string
 	theirs      samples
+	isRough     bool    // two runs share only one decimal of each median, and one digit of the ratio
 	maxRatio    float64 // target for ours divided by theirs; 0 if there is none
 	maxValue    float64 // target for ours; 0 if there is none
 	minValue    float64 // the same, if more is better
 }
 
 func (r row) ratio() float64 { return r.ours.median() / r.theirs.median() }
+
+// format returns the median of one of the row's results with its unit, and the range unless its ends look the same.
+func (r row) format(s samples) string {
+	if r.isRough {
+		return fmt.Sprintf("%.1f %s", s.median(), r.unit)
+	}
+
+	text := withUnit(s.median(), r.unit)
+
+	lowest, highest := number(slices.Min(s)), number(slices.Max(s))
+	if lowest == highest {
+		return text
+	}
+
+	return fmt.Sprintf("%s (%s to %s)", text, lowest, highest)
+}
+
+func (r row) formatRatio() string {
+	switch {
+	case r.theirs.median() <= 0:
+		return ""
+	case r.isRough:
+		return fmt.Sprintf("%.1g", r.ratio())
+	default:
+		return number(r.ratio())
+	}
+}
 
 // miss describes how the result misses its target. It is empty if it does not.
 func (r row) miss() string {
@@ -109,7 +125,7 @@ func resultTable(rows []row) string {
 	var text strings.Builder
 	text.WriteString("| measurement | result |\n|---|---|\n")
 	for _, r := range rows {
-		fmt.Fprintf(&text, "| %s | %s |\n", r.what, r.ours.format(r.unit))
+		fmt.Fprintf(&text, "| %s | %s |\n", r.what, r.format(r.ours))
 	}
 
 	return text.String()
@@ -120,17 +136,12 @@ func comparisonTable(rows []row) string {
 	var text strings.Builder
 	text.WriteString("| measurement | result | compared with | its result | ratio |\n|---|---|---|---|---|\n")
 	for i, r := range rows {
-		ours := r.what + " | " + r.ours.format(r.unit)
+		ours := r.what + " | " + r.format(r.ours)
 		if i > 0 && rows[i-1].what == r.what && slices.Equal(rows[i-1].ours, r.ours) {
 			ours = " | "
 		}
 
-		ratio := ""
-		if r.theirs.median() > 0 {
-			ratio = number(r.ratio())
-		}
-
-		fmt.Fprintf(&text, "| %s | %s | %s | %s |\n", ours, r.alternative, r.theirs.format(r.unit), ratio)
+		fmt.Fprintf(&text, "| %s | %s | %s | %s |\n", ours, r.alternative, r.format(r.theirs), r.formatRatio())
 	}
 
 	return text.String()
@@ -148,7 +159,9 @@ func forManual(rows []row) (kept []row) {
 			r.theirs = nil
 		}
 
-		kept = append(kept, row{what: r.what, unit: r.unit, ours: r.ours, alternative: r.alternative, theirs: r.theirs})
+		kept = append(kept, row{
+			what: r.what, unit: r.unit, ours: r.ours, alternative: r.alternative, theirs: r.theirs, isRough: r.isRough,
+		})
 	}
 	return kept
 }

@@ -82,10 +82,12 @@ func TestPageHasNoTargetAndNoComparisonWithARelease(t *testing.T) {
 	got := table(forManual([]row{
 		{what: "poll", ours: samples{2}, alternative: "ping", theirs: samples{1}},
 		{what: "poll", ours: samples{2}, alternative: released, theirs: samples{1}},
+		{what: "crash", unit: "s", ours: samples{0.01, 0.52, 1}, alternative: "lease", theirs: samples{5.74}, isRough: true},
 		{what: "memory", unit: "MiB", ours: samples{3}, alternative: released, theirs: samples{1}, maxRatio: 1, maxValue: 2},
 	}))
 	const want = `---|
 | poll | 2.00 | ping | 1.00 | 2.00 |
+| crash | 0.5 s | lease | 5.7 s | 0.09 |
 
 | measurement | result |
 |---|---|
