@@ -39,7 +39,7 @@ type row struct {
 	ours        samples
 	alternative string
 	theirs      samples
-	isRough     bool    // two runs share only one decimal of each median, and one digit of the ratio
+	isRough     bool    // runs differ, so print only one decimal of each median, and one digit of the ratio
 	maxRatio    float64 // target for ours divided by theirs; 0 if there is none
 	maxValue    float64 // target for ours; 0 if there is none
 	minValue    float64 // the same, if more is better
