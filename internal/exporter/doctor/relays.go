@@ -1,8 +1,10 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 )
 
 // A relay is a target that serves the gauges of other processes. If it drops their timestamps, each of them has exactly
@@ -32,6 +34,17 @@ func (f *facts) relays() map[source]bool {
 	}
 
 	return relays
+}
+
+// relaysErr says why a relay can have gone unnoticed. Only a job with honor_labels can have one, and only Prometheus
+// itself says what its targets serve.
+func (f *facts) relaysErr() error {
+	honorsLabels := slices.ContainsFunc(f.settings.Jobs, func(job scrapeJob) bool { return job.HonorLabels })
+	if honorsLabels && f.notPrometheus() == nil {
+		return cmp.Or(f.servingErr, f.restampedErr)
+	}
+
+	return f.restampedErr
 }
 
 // readRestamped returns the job and instance of the gauges that have the time of their relay's scrape.

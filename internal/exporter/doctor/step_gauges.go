@@ -46,7 +46,7 @@ func checkRelays(f *facts, e *election) []finding {
 			"dead leader's 1, that hides an outage, and a takeover pages you. In OpenTelemetry's Collector, set "+
 			"send_timestamps: true. In Prometheus, leave honor_timestamps on.", list(valuesOf(e.gauges, "job")))
 	default:
-		return checkRead(f.restampedErr, noLeader, "whether a relay keeps the gauge's timestamps")
+		return checkRead(f.relaysErr(), noLeader, "whether a relay keeps the gauge's timestamps")
 	}
 }
 

@@ -31,6 +31,11 @@ func gaugeRows() []row {
 		{"time of a scrape by chance", "yes yes 0", "", relayed(func(s *setup) { s.restamped = s.series(api1, 1) })},
 		{"unknown timestamps", "? yes 0", "whether a relay", relayed(func(s *setup) { s.restampedErr = errRefused })},
 		{"unknown timestamps of others", "yes yes 0", "", func(s *setup) { s.restampedErr = errRefused }},
+		{"unknown metadata without a relay", "yes yes 0", "", relayed(func(s *setup) { s.servingErr = errRefused })},
+		{"unknown metadata", "? yes 0", "whether a relay", relayed(func(s *setup) {
+			s.servingErr = errRefused
+			s.settings.Jobs = []scrapeJob{{Name: "collector", HonorLabels: true}}
+		})},
 		{"no instance", "yes no 1", "unnamed instance is", func(s *setup) { s.replica(api3+`instance=""`, 0, 0.5) }},
 		{"cached leader", "no yes 1", "cache.*api-1", func(s *setup) { s.frozen = s.series(api1, 1) }},
 		{"cached standby", "yes yes 0", "note replicas A cache", func(s *setup) { s.frozen = s.series(api2, 1) }},
