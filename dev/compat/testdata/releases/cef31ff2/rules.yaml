@@ -474,12 +474,13 @@ groups:
           count by (deployment, election) (max by (deployment, election, instance) (
             rate(plexsphere_background_leader_failed_attempts_total[5m]) * 5 > 0.5
           ))
-          and on (deployment, election) last_over_time(plexsphere_background_leader[2m10s]) >= 1
+          # A recent leader counts, so a short gap ends nothing.
+          and on (deployment, election) max_over_time(plexsphere_background_leader[2m10s]) >= 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: Standby replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} cannot get the leader lock.
-          description: For at least 5m, most attempts of {{ $value }} replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} to get the leader lock have failed. They cannot take over when the leader stops. Their logs say why.
+          description: For at least 5m, most attempts to get the leader lock have failed on {{ $value }} of the replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }}. Such a replica cannot take over when the leader stops. Its log says why.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderStandbyFailing.md
       # The holder is silent. For the Go library, the server ends such a session after 4 check intervals.
       - alert: BackgroundLeaderHeartbeatStale
@@ -707,6 +708,10 @@ groups:
               # A replica that is gone counts for 5m, so a rollout ends nothing.
               last_over_time(plexsphere_background_loop_consecutive_failures[5m]) > 0
               unless on (deployment, instance) max by (deployment, instance) (plexsphere_background_leader) == 0
+              # A replica that has just stopped leading counts for 3m10s, or until a pass succeeds.
+              or max_over_time(plexsphere_background_loop_consecutive_failures[3m10s]) > 0
+              and on (deployment, instance) resets(plexsphere_background_leader[3m10s]) > 0
+              unless on (deployment, loop) increase(plexsphere_background_loop_ticks_total{result="ok"}[3m10s]) > 0
               # DATABASE: The database says so about a job.
               or last_over_time(leader_job_state{verdict="failing"}[5m])
               unless ignoring (verdict) leader_job_state{verdict!="failing"}
@@ -721,7 +726,7 @@ groups:
               and plexsphere_background_loop_ticks_total
               unless on (deployment, instance, loop) plexsphere_background_loop_consecutive_failures
               unless on (deployment, instance, loop) plexsphere_background_loop_due_timestamp_seconds > time()
-              unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[2m10s])) == 0
+              unless on (deployment, instance) max by (deployment, instance) (max_over_time(plexsphere_background_leader[2m10s])) == 0
             )
             unless on (deployment, loop) increase(plexsphere_background_loop_ticks_total{result="ok"}[10m]) > 0
           # PLANNED: The downtime is planned.
@@ -757,7 +762,7 @@ groups:
             time() - min by (deployment, loop) (
               # LEADER_DUE: When the work became due, according to the leader.
               last_over_time(plexsphere_background_loop_due_timestamp_seconds[2m10s])
-              unless on (deployment, instance) max by (deployment, instance) (last_over_time(plexsphere_background_leader[2m10s])) == 0
+              unless on (deployment, instance) max by (deployment, instance) (max_over_time(plexsphere_background_leader[2m10s])) == 0
               # TICKER_DUE: Each new process restarts a Ticker. So it is also due one period after its last success on any
               # replica, or else at its first due time. It then gets another period, but at most an hour.
               or (
