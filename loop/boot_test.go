@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/loop"
@@ -53,6 +54,28 @@ func TestReadyReportsTheBootPass(t *testing.T) {
 			})
 		})
 	}
+}
+
+// T14: Only package background repeats a failed boot pass.
+func TestRunRepeatsNoBootPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig()
+		cfg := r.config()
+		cfg.Every = time.Hour
+		passes := 0
+		ticker, err := loop.NewTicker(cfg, func(context.Context) error { passes++; return errBroken })
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		_ = ticker.Boot(t.Context())
+		r.run(t, ticker.Run)
+		pass(59 * time.Minute)
+
+		if err := ticker.Ready(t.Context()); !errors.Is(err, errBroken) || passes != 1 {
+			t.Errorf("Ready = %v after %d passes, want %v after 1", err, passes, errBroken)
+		}
+	})
 }
 
 // T14: Guarded work does not run in Boot, and does not fail the probe. Other errors of the same pass do.
