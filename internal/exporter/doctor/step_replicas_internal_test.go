@@ -12,7 +12,10 @@ func replicaRows() []row { return slices.Concat(countRows(), targetRows(), gauge
 func countRows() []row {
 	return slices.Concat([]row{
 		{"all replicas", "yes yes 0", "ok replicas 2 replicas", expectsTwo},
-		{"too few replicas", "yes no 1", "2 of 3 replicas .api-1, api-2", func(s *setup) { s.Replicas = 3 }},
+		{
+			"too few replicas", "yes no 1", "2 of 3 replicas .api-1, api-2.*plexsphere_background_leader, also from a standby",
+			func(s *setup) { s.Replicas = 3 },
+		},
 		{"one gauge", "yes ? 0", "Only api-1 publishes", func(s *setup) { s.gauges = s.gauges[:1] }},
 		{"one gauge in two jobs", "yes ? 0", "Only api-1 publishes", func(s *setup) {
 			s.gauges = s.gauges[:1]
