@@ -82,8 +82,8 @@ pod: {}
 
 podLabels: {}
 podAnnotations: {}
-# A sidecar that the exporter needs belongs here, with restartPolicy: Always. Those in extraContainers start and stop in
-# no certain order. See docs/kubernetes.md#connect-through-a-sidecar.
+# A sidecar that the exporter needs belongs here, with restartPolicy: Always, which needs Kubernetes 1.29. Those in
+# extraContainers start and stop in no certain order. See docs/kubernetes.md#connect-through-a-sidecar.
 initContainers: []
 extraContainers: []
 extraVolumes: []
