@@ -2,10 +2,10 @@
 # leader_lock to the collectors of your target. The target needs a name, which becomes the label target. For Debian's
 # prometheus-sql-exporter, use sql_exporter.yml.
 #
-# It watches the lock of the default election, in the database of the connection. For another election, write its name
-# into the column election, and the second number of its key, which "leader-exporter check" prints, in place of the 1 in
-# "oideq(l.objid, 1)". The statements name the schema of each function and use no operators, so that other roles cannot
-# replace them.
+# It watches the Go library's default lock, in the database of the connection. For another lock, write its classid,
+# objid and objsubid from pg_locks in place of 1886156915, 1 and 2 in both queries. If its gauge has the label election,
+# write that name into the column election. The statements name the schema of each function and use no operators, so
+# that other roles cannot replace them.
 collector_name: leader_lock
 metrics:
   - metric_name: leader_lock_up

@@ -1,10 +1,10 @@
 # For postgres_exporter (--extend.query-path=postgres_exporter.yml) and for Grafana Alloy (see config.alloy).
 # postgres_exporter has deprecated this flag, and recommends sql_exporter: see leader_lock.collector.yml.
 #
-# It watches the lock of the default election, in the database of the connection. For another election, write its name
-# into the column election, and the second number of its key, which "leader-exporter check" prints, in place of the 1 in
-# "oideq(l.objid, 1)". The statements name the schema of each function and use no operators, so that other roles cannot
-# replace them.
+# It watches the Go library's default lock, in the database of the connection. For another lock, write its classid,
+# objid and objsubid from pg_locks in place of 1886156915, 1 and 2 in both queries. If its gauge has the label election,
+# write that name into the column election. The statements name the schema of each function and use no operators, so
+# that other roles cannot replace them.
 # The name of a metric consists of a key at the top and the name of a column.
 leader_lock:
   query: |

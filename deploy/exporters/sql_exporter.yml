@@ -7,10 +7,10 @@
 #     - {source_labels: [__name__], regex: "sql_(leader_lock_.+)", target_label: __name__}
 #     - {regex: "driver|host|database|user|col|sql_job", action: labeldrop}
 #
-# It watches the lock of the default election, in the database of the connection. For another election, write its name
-# into the column election, and the second number of its key, which "leader-exporter check" prints, in place of the 1 in
-# "oideq(l.objid, 1)". The statements name the schema of each function and use no operators, so that other roles cannot
-# replace them.
+# It watches the Go library's default lock, in the database of the connection. For another lock, write its classid,
+# objid and objsubid from pg_locks in place of 1886156915, 1 and 2 in both queries. If its gauge has the label election,
+# write that name into the column election. The statements name the schema of each function and use no operators, so
+# that other roles cannot replace them.
 jobs:
   - name: leader
     interval: 15s

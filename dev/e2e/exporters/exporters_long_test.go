@@ -292,3 +292,32 @@ scrape_configs:
 		})
 	}
 }
+
+// This follows the comment at the top of the file, for a key whose halves both exceed an int4.
+func TestLongOtherExporterShowsAServicesOwnLock(t *testing.T) {
+	t.Parallel()
+	db := pgtest.On(t, pgtest.Cluster(t, pgserver.Options{}))
+	service := db.Connect(t)
+	if _, err := service.Exec(t.Context(), "SELECT pg_advisory_lock(-42)"); err != nil {
+		t.Fatal(err)
+	}
+	var classid, objid, objsubid string
+	err := service.QueryRow(t.Context(),
+		"SELECT classid::text, objid::text, objsubid::text FROM pg_locks WHERE locktype = 'advisory'",
+	).Scan(&classid, &objid, &objsubid)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	queries := strings.NewReplacer("classid, 1886156915)", "classid, "+classid+")", "objid, 1)", "objid, "+objid+")",
+		"objsubid, 2)", "objsubid, "+objsubid+")").Replace(read(t, "postgres_exporter.yml"))
+	exporter := start(t, "DATA_SOURCE_NAME="+db.DSN, pgexporter.Debian, "--disable-default-metrics",
+		pgexporter.NoSettings(pgexporter.Debian), "--extend.query-path="+write(t, "queries.yml", queries),
+		"--web.listen-address=")
+	config := fmt.Sprintf("global: {scrape_interval: 1s}\n"+
+		"scrape_configs: [{job_name: exporter, static_configs: [{targets: [%q]}]}]", exporter)
+	p := monitoring{rig.Prometheus(t, write(t, "prometheus.yml", config), t.TempDir()).Address}
+
+	p.await(t, `leader_lock_held`, `\] 1$`)
+	p.await(t, `leader_lock_holder_info`, `\] 1$`)
+}
