@@ -31,21 +31,16 @@ func (t *Ticker) retryBoot(ctx context.Context, retry passes.BootRetry) {
 		}
 	})
 
-	for t.probe.get() != nil && time.Until(firstTick) > bootRetryPause && pause(ctx, bootRetryPause) {
+	for t.probe.get() != nil && time.Until(firstTick) > bootRetryPause {
+		pause, endPause := context.WithTimeout(ctx, bootRetryPause)
+		<-pause.Done()
+		endPause()
+		if ctx.Err() != nil {
+			return
+		}
+
 		retry(ctx, t.bootAgain)
 	}
-}
-
-// pause waits for d. It returns false if ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // bootAgain runs the boot pass once more. If that is cut short, the probe keeps the error that names the real cause.
