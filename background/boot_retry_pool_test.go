@@ -45,6 +45,9 @@ func TestRepeatedBootPassesLeaveRoomForATakeover(t *testing.T) {
 			}
 			r.run(t)
 			pass(90 * time.Second)
+			if pool.Stat().AcquiredConns() == 0 {
+				t.Errorf("pool of %d: no repeated pass holds a connection", size)
+			}
 
 			_ = old.stop()
 			pass(10 * time.Second)
