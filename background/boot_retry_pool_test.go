@@ -63,7 +63,9 @@ func TestRepeatedBootPassesLeaveRoomForATakeover(t *testing.T) {
 type lateBoots struct {
 	*replica
 	leader        *replica
+	pool          *pgxpool.Pool
 	commits, late atomic.Int32
+	hasLongWork   atomic.Bool // From now on, each pass is a long transaction.
 }
 
 func startLateBoots(t *testing.T, period time.Duration) *lateBoots {
@@ -73,6 +75,7 @@ func startLateBoots(t *testing.T, period time.Duration) *lateBoots {
 	pass(time.Second)
 
 	pool := server.Client("new").Pool(t, func(c *pgxpool.Config) { c.MaxConns = 4 })
+	r.pool = pool
 	r.replica = newReplica(t, background.Config{Pool: pool})
 	r.Every("without boot", time.Hour, func(ctx context.Context) error {
 		return leader.BeginFunc(ctx, pool, func(pgx.Tx) error { r.commits.Add(1); return nil })
@@ -80,6 +83,9 @@ func startLateBoots(t *testing.T, period time.Duration) *lateBoots {
 	for i := range 7 {
 		var calls atomic.Int32
 		r.Every(fmt.Sprint("work ", i), period, func(ctx context.Context) error {
+			if r.hasLongWork.Load() {
+				return leader.BeginFunc(ctx, pool, func(pgx.Tx) error { return sleep(ctx, period/2) })
+			}
 			if _, inTerm := leader.FenceFrom(ctx); inTerm {
 				return nil
 			}
@@ -133,6 +139,22 @@ func TestLateRepeatedBootPassesLeaveAStandbyAConnection(t *testing.T) {
 		}
 
 		r.takeOver(t)
+	})
+}
+
+// S9: A late pass gives up its slot at the takeover, and not again when it returns. Otherwise, the queue would count
+// too few passes from then on, and let work take the service's last connection.
+func TestWorkLeavesAConnectionAfterLateBootPasses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := startLateBoots(t, time.Hour)
+		pass(90 * time.Second)
+		r.takeOver(t)
+
+		r.hasLongWork.Store(true)
+		pass(time.Hour)
+		if taken := r.pool.Stat().AcquiredConns(); taken != 3 {
+			t.Errorf("the work holds %d of 4 connections, want 3", taken)
+		}
 	})
 }
 
