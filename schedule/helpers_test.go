@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/schedule"
@@ -38,6 +41,20 @@ func execute(t *testing.T, db *pgtest.DB, sql string) {
 	t.Helper()
 	if err := db.Server.Exec(t.Context(), db.Name, sql); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// runClient runs one of PostgreSQL's client programs, such as pg_dump.
+func runClient(t *testing.T, program, dsn string, args ...string) {
+	t.Helper()
+	bin, err := pgserver.BinFolder()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	args = append([]string{"--dbname=" + dsn}, args...)
+	if out, err := exec.Command(filepath.Join(bin, program), args...).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", program, err, out)
 	}
 }
 
