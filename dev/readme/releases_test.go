@@ -39,7 +39,8 @@ func TestEachRecordedReleaseHasANumber(t *testing.T) {
 	}
 }
 
-// A release needs a section on the upgrade page if the part of the changelog that follows it has a [CHANGE].
+// A release needs a section on the upgrade page if the part of the changelog that follows it has a [CHANGE]. That
+// part links to the section even without a [CHANGE], because corrected advice has only an upgrade note.
 func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
 	texts := documents(t)
 
@@ -52,8 +53,14 @@ func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
 
 	for number := 1; number < len(parts); number++ {
 		heading := "## If you come from release " + strconv.Itoa(number)
-		if strings.Contains(parts[number], "[CHANGE]") && !strings.Contains(texts[upgradePage], "\n"+heading+"\n") {
+		hasSection := strings.Contains(texts[upgradePage], "\n"+heading+"\n")
+		if strings.Contains(parts[number], "[CHANGE]") && !hasSection {
 			t.Errorf("%s has no section %q, but the changelog has a [CHANGE] after that release", upgradePage, heading)
+		}
+
+		link := upgradePage + "#if-you-come-from-release-" + strconv.Itoa(number)
+		if hasSection && !slices.Contains(links(parts[number]), link) {
+			t.Errorf("the part of the changelog after release %d does not link to %s", number, link)
 		}
 	}
 }
