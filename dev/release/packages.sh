@@ -31,9 +31,7 @@ leader-exporter ($(echo "$version" | sed 's/-/~/')-1) stable; urgency=medium
 
  -- $(sed -n 's/^maintainer: //p' deploy/package/nfpm.yaml)  $(LC_ALL=C date -u -R -d "@$SOURCE_DATE_EPOCH")
 EOF
-go -C dev build -o "../$files/print-copyright" ./release/copyright
-"$files/print-copyright" >"$files/copyright"
-rm "$files/print-copyright"
+go -C dev run ./release/copyright ../cmd/leader-exporter >"$files/copyright"
 
 for machine; do
 	for format in deb rpm; do

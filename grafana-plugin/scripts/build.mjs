@@ -1,5 +1,5 @@
 // Builds the frontend in dist/: module.js, plugin.json, the logo, the dashboard and the documents. "make plugin" adds
-// the binaries.
+// the binaries, and the licences of the code that they and module.js contain.
 import { build } from 'esbuild';
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 

@@ -54,6 +54,17 @@ test('the binaries are executable and match their platform', () => {
   }
 });
 
+test('each Go module of the binaries has its licence, and so has the bundled JavaScript', () => {
+  const listed = [...read('dist/copyright').matchAll(/^Files: (.+)\/\*$/gm)].map(([, path]) => path);
+  const programs = execFileSync('go', ['version', '-m', ...binaries], { cwd: 'dist', encoding: 'utf8' });
+  const modules = [...programs.matchAll(/^\tdep\t(\S+)/gm)].map(([, path]) => path);
+  assert.ok(modules.length > 0);
+  for (const path of ['std', ...modules, 'node_modules/@grafana/plugin-ui']) {
+    assert.ok(listed.includes(path), path);
+  }
+  assert.ok(!listed.includes('node_modules/react'), 'Grafana provides React');
+});
+
 test('the manifest contains the hash of each Go source', () => {
   const lines = read('dist/go_plugin_build_manifest').trim().split('\n');
   assert.ok(lines.length > 10);
@@ -96,7 +107,7 @@ test('each panel has a description, a unit and the selected data source', () => 
 
 test('the zip file contains dist/ in a folder with the plugin ID', () => {
   const bytes = readFileSync(`${plugin.id}.zip`);
-  for (const name of ['plugin.json', 'module.js', 'img/logo.svg', ...binaries]) {
+  for (const name of ['plugin.json', 'module.js', 'img/logo.svg', 'LICENSE', 'copyright', ...binaries]) {
     assert.ok(bytes.includes(`${plugin.id}/${name}`), name);
   }
 });

@@ -102,7 +102,16 @@ func (b build) image(arch string) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	layers, err := layers(binary)
+	licence, err := os.ReadFile(filepath.Join(b.dist, "licences", "LICENSE"))
+	if err != nil {
+		return nil, err
+	}
+	copyright, err := os.ReadFile(filepath.Join(b.dist, "licences", "copyright"))
+	if err != nil {
+		return nil, err
+	}
+
+	layers, err := layers(binary, licence, copyright)
 	if err != nil {
 		return nil, err
 	}

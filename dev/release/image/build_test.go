@@ -1,6 +1,10 @@
 package main
 
 import (
+	"archive/tar"
+	"bytes"
+	"debug/buildinfo"
+	"io"
 	"log/slog"
 	"net/http/httptest"
 	"os"
@@ -12,6 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
@@ -65,6 +70,7 @@ func pull(t *testing.T, tag name.Tag) (mine v1.Image) {
 			mine = image
 		}
 		checkSize(t, image)
+		checkLicences(t, image)
 		referrers, err := remote.Referrers(tag.Digest(descriptor.Digest.String()))
 		if err != nil {
 			t.Fatal(err)
@@ -106,4 +112,47 @@ func checkSize(t *testing.T, image v1.Image) {
 	if size > 25e6 {
 		t.Errorf("the image has %d bytes", size)
 	}
+}
+
+// checkLicences requires our licence, and a paragraph for each module that the image's binary names.
+func checkLicences(t *testing.T, image v1.Image) {
+	t.Helper()
+	ours, err := os.ReadFile("../../../LICENSE")
+	if err != nil || !bytes.Equal(fileOf(t, image, docPath+"LICENSE"), ours) {
+		t.Errorf("the image does not have our licence: %v", err)
+	}
+
+	program, err := buildinfo.Read(bytes.NewReader(fileOf(t, image, binaryPath)))
+	if err != nil || len(program.Deps) == 0 {
+		t.Fatalf("the binary names no modules: %v", err)
+	}
+	copyright := string(fileOf(t, image, docPath+"copyright"))
+	for _, module := range program.Deps {
+		if !strings.Contains(copyright, "\nFiles: "+module.Path+"/*\n") {
+			t.Errorf("the image does not have the licence of %s", module.Path)
+		}
+	}
+}
+
+func fileOf(t *testing.T, image v1.Image, path string) []byte {
+	t.Helper()
+	root := mutate.Extract(image)
+	defer root.Close()
+
+	files := tar.NewReader(root)
+	for {
+		header, err := files.Next()
+		if err != nil {
+			t.Fatalf("the image has no %s: %v", path, err)
+		}
+		if header.Name == path {
+			break
+		}
+	}
+
+	content, err := io.ReadAll(files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
 }

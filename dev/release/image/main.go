@@ -1,6 +1,6 @@
 // Command image builds the container image of leader-exporter, without a container engine. "make image" calls it.
 //
-// Its arguments are architectures. It reads their binaries and SBOMs in the folder dist, and writes there:
+// Its arguments are architectures. It reads their binaries, SBOMs and licences in the folder dist, and writes there:
 //
 //   - image: an OCI image layout for all platforms, with the SBOMs attached
 //   - leader-exporter-VERSION.linux-ARCH.docker.tar: a file for "docker load" and "podman load"

@@ -19,11 +19,12 @@ const (
 	nobody     = 65534                     // the user and the group of the exporter
 	binaryPath = "usr/bin/leader-exporter" // on the default PATH, so that "docker exec" finds it
 	caPath     = "etc/ssl/certs/ca-certificates.crt"
+	docPath    = "usr/share/doc/leader-exporter/"
 	volumePath = "var/lib/leader-exporter/" // belongs to nobody, so that a new volume at this path does too
 )
 
 // layers returns the layers of the root file system. The first one changes only with the certificates.
-func layers(binary []byte) ([]v1.Layer, error) {
+func layers(binary, licence, copyright []byte) ([]v1.Layer, error) {
 	var layers []v1.Layer
 	for _, files := range [][]archive.File{
 		{
@@ -39,6 +40,11 @@ func layers(binary []byte) ([]v1.Layer, error) {
 			{Name: "usr/", Mode: 0o755},
 			{Name: "usr/bin/", Mode: 0o755},
 			{Name: binaryPath, Mode: 0o755, Content: binary},
+			{Name: "usr/share/", Mode: 0o755},
+			{Name: "usr/share/doc/", Mode: 0o755},
+			{Name: docPath, Mode: 0o755},
+			{Name: docPath + "LICENSE", Mode: 0o644, Content: licence},
+			{Name: docPath + "copyright", Mode: 0o644, Content: copyright},
 		},
 	} {
 		var content bytes.Buffer
