@@ -56,7 +56,7 @@ func TestBundledPackageNeedsItsOwnLicence(t *testing.T) {
 	}
 
 	var out strings.Builder
-	err = run(&out, exporter, filepath.Join(folder, "dist/module.js.map"))
+	err = run(&out, exporter, filepath.Join(folder, "dist", "module.js.map"))
 	if want := inner + ": no known licence"; err == nil || err.Error() != want || out.Len() > 0 {
 		t.Errorf("got %v and %d bytes, want only the error %q", err, out.Len(), want)
 	}

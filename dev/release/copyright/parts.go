@@ -13,7 +13,7 @@ import (
 )
 
 // The list covers all platforms of a release, so it fits each binary and does not depend on the machine that builds.
-var platforms = []string{"linux/amd64", "linux/arm64", "darwin/amd64", "darwin/arm64", "windows/amd64"}
+const platforms = "linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64"
 
 // This module has the same licence file as the standard library. Some packages of Go have none in GOROOT.
 const licensedLikeGo = "golang.org/x/sys"
@@ -32,7 +32,7 @@ type goPackage struct {
 
 // addGo adds the standard library, and the modules that are linked into the main package in that folder.
 func (p parts) addGo(program string) error {
-	for _, platform := range platforms {
+	for platform := range strings.FieldsSeq(platforms) {
 		packages, err := linkedPackages(program, platform)
 		if err != nil {
 			return err
