@@ -12,15 +12,25 @@ import (
 	"testing"
 )
 
-// withGrafana runs the script of "make demo-grafana". Tests have no Docker, so a stand-in prints its arguments.
+// Tests have no Docker, so a stand-in prints its arguments. Like any Go program, it ends if that hits a closed pipe.
+// Otherwise, it saves them as its last call.
+const standInForDocker = `#!/bin/sh
+echo "$@" && echo "$@" >"$0.called"
+`
+
+// withGrafana runs the script of "make demo-grafana".
 func withGrafana(t *testing.T, seconds string, health http.HandlerFunc) (output string, err error) {
 	t.Helper()
+	script, _ := newGrafanaScript(t, seconds, health)
+	out, err := script.CombinedOutput()
+	return string(out), err
+}
+
+// newGrafanaScript returns that script, and the file with the last call of Docker.
+func newGrafanaScript(t *testing.T, seconds string, health http.HandlerFunc) (script *exec.Cmd, called string) {
+	t.Helper()
 	bin := t.TempDir()
-	echo, err := exec.LookPath("echo")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(bin, "docker"), []byte("#!"+echo+"\n"), 0o700); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "docker"), []byte(standInForDocker), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
@@ -28,11 +38,10 @@ func withGrafana(t *testing.T, seconds string, health http.HandlerFunc) (output 
 	routes := http.NewServeMux()
 	routes.Handle("GET /api/health", health)
 	grafana := httptest.NewServer(routes)
-	defer grafana.Close()
+	t.Cleanup(grafana.Close)
 
-	out, err := exec.Command("../dev/tools/with-grafana.sh", grafana.URL, seconds, "echo", "the demo runs").
-		CombinedOutput()
-	return string(out), err
+	script = exec.Command("../dev/tools/with-grafana.sh", grafana.URL, seconds, "echo", "the demo runs")
+	return script, filepath.Join(bin, "docker.called")
 }
 
 func TestDemoWaitsForGrafanaAndLinksToEachDashboard(t *testing.T) {
@@ -61,5 +70,21 @@ func TestDemoFailsWithTheLogOfAGrafanaThatDoesNotAnswer(t *testing.T) {
 	if err == nil || strings.Contains(out, "the demo runs") || strings.Contains(out, "/d/") ||
 		!regexp.MustCompile(`(?s) logs .*did not answer.* down `).MatchString(out) {
 		t.Errorf("%v:\n%s", err, out)
+	}
+}
+
+// The reader goes away while the script waits for Grafana.
+func TestDemoRemovesGrafanaWithoutAReader(t *testing.T) {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer writer.Close()
+	script, called := newGrafanaScript(t, "90", func(http.ResponseWriter, *http.Request) { reader.Close() })
+	script.Stdout, script.Stderr = writer, writer
+
+	ended := script.Run()
+	if call, err := os.ReadFile(called); err != nil || !strings.Contains(string(call), " down ") {
+		t.Errorf("the script ended with %v, and its last call of Docker was %q, %v", ended, call, err)
 	}
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/testing/demotest"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
+	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
 const patience = 90 * time.Second
@@ -131,6 +132,20 @@ func TestLongUpStopsWhenItsTerminalCloses(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.requireExit(t, exitOK)
+}
+
+// Ctrl-C on a pipeline ends the reader first. Here it is gone from the start, so the demo must outlive every line.
+func TestLongUpWithoutAReaderRunsAndCleansUp(t *testing.T) {
+	d := &demo{demotest.New(t, "--replicas=1")}
+	pipe := rig.ClosedPipe(t)
+	d.Cmd.Stdout, d.Cmd.Stderr = pipe, pipe
+	d.Start(t)
+
+	pgtest.Eventually(t, patience, "Prometheus runs, which the demo starts last", func() (bool, string) {
+		running := strings.Join(d.processes(t), "\n")
+		return strings.Contains(running, "--storage.tsdb.path"), running
+	})
+	d.interrupt(t, exitOK)
 }
 
 // With --duration, the demo stops by itself and prints the result of its checks. It ignores the connection settings in

@@ -13,8 +13,14 @@ compose() { docker compose --file "$(dirname "$0")/../../deploy/grafana/demo/com
 
 answers() { curl --fail --silent --max-time 3 --noproxy '*' --output /dev/null "$url/api/health"; }
 
-trap 'compose down --volumes' EXIT
-trap 'exit 130' HUP INT TERM
+# Ctrl-C on a pipeline ends the reader first, and Docker would end at its next line. So its output waits.
+remove() {
+	output=$(compose down --volumes 2>&1) || true
+	echo "$output"
+}
+
+trap remove EXIT
+trap 'exit 130' HUP INT PIPE TERM
 compose up --detach
 
 echo "waiting for Grafana"

@@ -40,6 +40,14 @@ func StealLock(tb testing.TB, dsn string) *pgx.Conn {
 // Start runs "plexsphere-demo up" with the flags until the test ends.
 func Start(tb testing.TB, flags ...string) *Demo {
 	tb.Helper()
+	d := New(tb, flags...)
+	d.Start(tb)
+	return d
+}
+
+// New is like [Start], but leaves the start to [Demo.Start], so that a test can change the command first.
+func New(tb testing.TB, flags ...string) *Demo {
+	tb.Helper()
 	bin := rig.Commands(tb)
 	folder, err := os.MkdirTemp("", "demo") //nolint:usetesting // user postgres cannot enter TempDir
 	if err != nil {
@@ -55,6 +63,12 @@ func Start(tb testing.TB, flags ...string) *Demo {
 	}
 	d.Cmd.Env = append(os.Environ(), "TMPDIR="+folder)
 	d.Cmd.Stdout, d.Cmd.Stderr = d.Out, d.Out
+	return d
+}
+
+// Start runs the demo until the test ends.
+func (d *Demo) Start(tb testing.TB) {
+	tb.Helper()
 	if err := d.Cmd.Start(); err != nil {
 		tb.Fatal(err)
 	}
@@ -64,7 +78,6 @@ func Start(tb testing.TB, flags ...string) *Demo {
 		_ = d.Cmd.Process.Signal(syscall.SIGINT)
 		_ = d.Cmd.Wait() // the test may have done so
 	})
-	return d
 }
 
 // Await waits until the demo has printed this number of matches of the pattern, and returns them.

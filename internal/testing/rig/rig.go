@@ -50,8 +50,14 @@ type Process struct {
 // Start runs the command until Stop is called or the test ends.
 func Start(tb testing.TB, cmd *exec.Cmd) *Process {
 	tb.Helper()
-	p := &Process{Log: new(syncbuf.Buffer), stopTimeout: patience}
-	cmd.Stdout, cmd.Stderr = p.Log, p.Log
+	log := new(syncbuf.Buffer)
+	cmd.Stdout, cmd.Stderr = log, log
+	return start(tb, cmd, log, syscall.SIGTERM)
+}
+
+func start(tb testing.TB, cmd *exec.Cmd, log *syncbuf.Buffer, stop os.Signal) *Process {
+	tb.Helper()
+	p := &Process{Log: log, stopTimeout: patience}
 	process, err := child.Start(cmd, syscall.SIGKILL)
 	if err != nil {
 		tb.Fatalf("%v; to install what tests need: make setup", err)
@@ -60,7 +66,7 @@ func Start(tb testing.TB, cmd *exec.Cmd) *Process {
 	p.Stop = sync.OnceFunc(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), p.stopTimeout)
 		defer cancel()
-		if err := process.Stop(ctx, syscall.SIGTERM); !p.IsForeign && (err != nil || process.Err() != nil) {
+		if err := process.Stop(ctx, stop); !p.IsForeign && (err != nil || process.Err() != nil) {
 			tb.Errorf("%v: %v, %v", cmd, err, process.Err())
 		}
 	})
