@@ -2,10 +2,13 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
 )
@@ -34,6 +37,39 @@ func TestEachKindOfLinkedCodeHasItsLicence(t *testing.T) {
 		if !strings.Contains(paragraph, want.text) {
 			t.Errorf("%s: the paragraph of %s lacks %q:\n%s", want.kind, want.path, want.text, paragraph)
 		}
+	}
+}
+
+// The program is small, because vendoring copies all that it imports. One of its modules has a second licence inside.
+func TestVendoredModulesHaveTheSameLicences(t *testing.T) {
+	t.Parallel()
+	files := fstest.MapFS{
+		"main.go": {Data: []byte(`package main; import _ "github.com/prometheus/client_golang/prometheus/promhttp"`)},
+	}
+	for _, name := range []string{"go.mod", "go.sum"} {
+		content, err := os.ReadFile("../../../" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[name] = &fstest.MapFile{Data: content}
+	}
+	program := t.TempDir()
+	if err := os.CopyFS(program, files); err != nil {
+		t.Fatal(err)
+	}
+
+	var plain, vendored strings.Builder
+	if err := run(&plain, program, ""); err != nil || !strings.Contains(plain.String(), "/golang/gddo/*\n") {
+		t.Fatalf("without vendoring: %v\n%s", err, &plain)
+	}
+	if out, err := exec.Command("go", "-C", program, "mod", "vendor").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if err := run(&vendored, program, ""); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(plain.String(), vendored.String()); diff != "" {
+		t.Errorf("the licences differ (-plain +vendored):\n%s", diff)
 	}
 }
 
