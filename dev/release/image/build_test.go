@@ -5,8 +5,6 @@ import (
 	"bytes"
 	"debug/buildinfo"
 	"io"
-	"log/slog"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"runtime"
@@ -14,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/google/go-containerregistry/pkg/name"
-	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
@@ -24,28 +21,33 @@ import (
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
+const version = "0.1.0-test"
+
+// built runs "make image", and returns the folder with its results.
+func built(t *testing.T) (dist string) {
+	t.Helper()
+	dist = t.TempDir()
+	runMake(t, "image", "DIST="+dist)
+	return dist
+}
+
 // pushed runs "make image" and "make image-push" with a registry of its own, and returns the name of the image.
 func pushed(t *testing.T) name.Tag {
 	t.Helper()
-	server := httptest.NewServer(registry.New(registry.WithReferrersSupport(true),
-		registry.Logger(slog.NewLogLogger(slog.DiscardHandler, 0))))
-	t.Cleanup(server.Close)
-	tag, err := name.NewTag(strings.TrimPrefix(server.URL, "http://") + "/leader-exporter:0.1.0-test")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dist := t.TempDir()
-	for _, target := range []string{"image", "image-push"} {
-		build := exec.Command("make", "-C", "../../..", target,
-			"DIST="+dist, "IMAGE="+tag.Repository.Name(), "RELEASE_VERSION="+tag.TagStr())
-		if os.Getenv("ALL_PLATFORMS") == "" {
-			build.Args = append(build.Args, "RELEASE_MACHINES=linux/"+runtime.GOARCH)
-		}
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("make %s: %v\n%s", target, err, out)
-		}
-	}
+	_, tag := startRegistry(t, true, false)
+	runMake(t, "image-push", "DIST="+built(t), "IMAGE="+tag.Repository.Name())
 	return tag
+}
+
+func runMake(t *testing.T, args ...string) {
+	t.Helper()
+	cmd := exec.Command("make", append([]string{"-C", "../../..", "RELEASE_VERSION=" + version}, args...)...)
+	if os.Getenv("ALL_PLATFORMS") == "" {
+		cmd.Args = append(cmd.Args, "RELEASE_MACHINES=linux/"+runtime.GOARCH)
+	}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, out)
+	}
 }
 
 // pull checks the image for each platform and returns the one for this machine.
@@ -114,7 +116,7 @@ func checkSize(t *testing.T, image v1.Image) {
 	}
 }
 
-// checkLicences requires our licence, and a paragraph for each module that the image's binary names.
+// checkLicences requires our licence, and a paragraph for the certificates and for each module that the binary names.
 func checkLicences(t *testing.T, image v1.Image) {
 	t.Helper()
 	ours, err := os.ReadFile("../../../LICENSE")
@@ -127,6 +129,10 @@ func checkLicences(t *testing.T, image v1.Image) {
 		t.Fatalf("the binary names no modules: %v", err)
 	}
 	copyright := string(fileOf(t, image, docPath+"copyright"))
+	_, paragraph, _ := strings.Cut(copyright, "\n\nFiles: "+caPath+"\n")
+	if !strings.Contains(paragraph, "\nLicense: MPL-2.0\n") {
+		t.Errorf("the image does not have the licence of its certificates: %q", paragraph)
+	}
 	for _, module := range program.Deps {
 		if !strings.Contains(copyright, "\nFiles: "+module.Path+"/*\n") {
 			t.Errorf("the image does not have the licence of %s", module.Path)

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"encoding/pem"
 	"io"
+	"slices"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -22,6 +23,16 @@ const (
 	docPath    = "usr/share/doc/leader-exporter/"
 	volumePath = "var/lib/leader-exporter/" // belongs to nobody, so that a new volume at this path does too
 )
+
+// certificatesParagraph ends the file copyright. The packages and archives have no certificates.
+const certificatesParagraph = `
+Files: ` + caPath + `
+Copyright: Mozilla Contributors
+Comment: These are Mozilla's root certificates, from the Go module golang.org/x/crypto/x509roots/fallback. Their source
+ is the file lib/ckfw/builtins/certdata.txt of NSS: https://github.com/mozilla/nss
+License: MPL-2.0
+ The text of this licence is on https://mozilla.org/MPL/2.0/
+`
 
 // layers returns the layers of the root file system. The first one changes only with the certificates.
 func layers(binary, licence, copyright []byte) ([]v1.Layer, error) {
@@ -44,7 +55,7 @@ func layers(binary, licence, copyright []byte) ([]v1.Layer, error) {
 			{Name: "usr/share/doc/", Mode: 0o755},
 			{Name: docPath, Mode: 0o755},
 			{Name: docPath + "LICENSE", Mode: 0o644, Content: licence},
-			{Name: docPath + "copyright", Mode: 0o644, Content: copyright},
+			{Name: docPath + "copyright", Mode: 0o644, Content: slices.Concat(copyright, []byte(certificatesParagraph))},
 		},
 	} {
 		var content bytes.Buffer
