@@ -2,6 +2,9 @@
 
 It needs psycopg 3, prometheus_client, and a direct connection to PostgreSQL 14 or newer. Give the exporter
 LEADER_EXPORTER_KEY=42 and LEADER_EXPORTER_CHECK_INTERVAL=5s.
+
+Copy all of Election and ask, because some of their safeguards alone can leave you with two leaders, or none. To test
+your copy, see docs/lock-code.md.
 """
 
 import logging

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -28,7 +27,11 @@ import (
 )
 
 // The safeguards of the example.
-const heartbeat, idleTimeout = `ask\(conn, "SELECT true"\)`, `ask\(conn, "SELECT set_config.*`
+const (
+	heartbeat   = `ask\(conn, "SELECT true"\)`
+	idleTimeout = `ask\(conn, "SELECT set_config.*`
+	timeLimit   = `alarm\.start\(\)`
+)
 
 // Two copies of examples/python run beside the exporter, Prometheus and Alertmanager, and check once a second.
 func TestLongServiceWithOnlyTheGauge(t *testing.T) {
@@ -51,9 +54,16 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 		s.start(t, leader)
 		leader = s.awaitOneLeader(t, began, 2)
 
+		s.pass(t, endedSession, leader)
+		leader = s.awaitOneLeader(t, began, 2)
+
 		began = time.Now()
-		thaw := s.freeze(t, leader)
-		s.awaitOneLeader(t, began, 1)
+		thaw := s.pass(t, frozenSession, leader)
+		thaw()
+		leader = s.awaitOneLeader(t, began, 2)
+
+		began = time.Now()
+		thaw = s.pass(t, frozenLeader, leader)
 		worked := strings.Count(s.processes[leader].Log.String(), "working")
 		thaw()
 		s.awaitOneLeader(t, began, 2)
@@ -77,18 +87,7 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 		s.awaitOneLeader(t, began, 2)
 	})
 
-	t.Run("without its safeguards, a frozen leader and two leaders page", func(t *testing.T) {
-		t.Parallel()
-		s := startPython(t, "none", heartbeat, idleTimeout)
-		leader := s.awaitOneLeader(t, time.Time{}, 2)
-		thaw := s.freeze(t, leader)
-		s.awaitPage(t, `BackgroundLeaderMissing.*The lock is held by `+leader)
-		thaw()
-		s.awaitOneLeader(t, time.Time{}, 2)
-		s.restartDatabase(t)
-		s.awaitPage(t, `BackgroundLeaderMultiple.*2 replicas of deployment reports`)
-	})
-
+	t.Run("without a safeguard, it fails that test and pages", testLockCodeWithoutASafeguard)
 	t.Run("workers on one port page for two leaders, and not for a takeover", testWorkersOnOnePort)
 }
 
@@ -224,46 +223,60 @@ func (s *pythonService) start(t *testing.T, name string) {
 	s.commands[name], s.processes[name] = cmd, rig.Start(t, cmd)
 }
 
-func (s *pythonService) freeze(t *testing.T, name string) (thaw func()) {
-	t.Helper()
-	process := s.commands[name].Process
-	must(t, process.Signal(syscall.SIGSTOP))
-	thaw = func() { _ = process.Signal(syscall.SIGCONT) } // it may have ended
-	t.Cleanup(thaw)
-	return thaw
-}
-
 func (s *pythonService) restartDatabase(t *testing.T) {
 	t.Helper()
 	must(t, s.server.Stop(pgserver.Fast))
 	must(t, s.server.Start(t.Context()))
 }
 
-// awaitOneLeader waits for a term that began after that time. This many replicas must have answered a scrape since,
+// oneLeader returns a query for a term that began after that time. This many replicas must have answered a scrape since,
 // and only the one that holds the lock may claim to lead.
-func (s *pythonService) awaitOneLeader(t *testing.T, after time.Time, replicas int) (name string) {
-	t.Helper()
-	answer := s.await(t, fmt.Sprintf(`plexsphere_background_leader == 1
+func oneLeader(after time.Time, replicas int) string {
+	return fmt.Sprintf(`plexsphere_background_leader == 1
 		and on () sum(plexsphere_background_leader) == 1
 		and on (instance) label_replace(leader_lock_holder_info, "instance", "$1", "application_name", "(.*)")
 		and on () count(timestamp(plexsphere_background_leader)
-			> scalar(leader_lock_term_start_timestamp_seconds > %f) + 2) == %d`, float64(after.UnixMilli())/1000, replicas))
+			> scalar(leader_lock_term_start_timestamp_seconds > %f) + 2) == %d`, float64(after.UnixMilli())/1000, replicas)
+}
+
+func (s *pythonService) awaitOneLeader(t *testing.T, after time.Time, replicas int) (name string) {
+	t.Helper()
+	answer := s.await(t, oneLeader(after, replicas))
 	return regexp.MustCompile(`"instance":"([^"]*)"`).FindStringSubmatch(answer)[1]
 }
 
 // await returns the answer of Prometheus once the query has a result.
 func (s *pythonService) await(t *testing.T, query string) (answer string) {
 	t.Helper()
+	return eventually(t, query, s.hasResult(t, query))
+}
+
+// verdict says whether something holds now, and what it has seen.
+type verdict func() (holds bool, state string)
+
+// hasResult holds if the query has a result. Its state is then the answer of Prometheus.
+func (s *pythonService) hasResult(t *testing.T, query string) verdict {
+	return func() (bool, string) {
+		answer, err := stack.Fetch(t.Context(), s.prom, "/api/v1/query?query="+url.QueryEscape(query))
+		if strings.Contains(answer, `"result":[{`) {
+			return true, answer
+		}
+		alerts, _ := stack.Fetch(t.Context(), s.prom, "/api/v1/query?query="+url.QueryEscape("count_over_time(ALERTS[1h])"))
+		return false, fmt.Sprint(answer, err, alerts)
+	}
+}
+
+// eventually returns the state of the verdict once it holds. It asks rarely, to spare Prometheus.
+func eventually(t *testing.T, fact string, look verdict) (state string) {
+	t.Helper()
 	ticker := time.NewTicker(200 * time.Millisecond)
 	defer ticker.Stop()
-	pgtest.Eventually(t, 4*patience, query, func() (bool, string) {
+	pgtest.Eventually(t, 4*patience, fact, func() (holds bool, _ string) {
 		<-ticker.C
-		var err error
-		answer, err = stack.Fetch(t.Context(), s.prom, "/api/v1/query?query="+url.QueryEscape(query))
-		alerts, _ := stack.Fetch(t.Context(), s.prom, "/api/v1/query?query="+url.QueryEscape("count_over_time(ALERTS[1h])"))
-		return strings.Contains(answer, `"result":[{`), fmt.Sprint(answer, err, alerts)
+		holds, state = look()
+		return holds, state
 	})
-	return answer
+	return state
 }
 
 func (s *pythonService) awaitPage(t *testing.T, pattern string) {
