@@ -20,7 +20,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
 
-// strictRegistry refuses an SBOM whose image it does not have, as older versions of Harbor and zot do.
+// strictRegistry refuses an SBOM whose image it does not have, as some registries have done.
 type strictRegistry struct {
 	http.Handler
 	refusesSBOMs bool // all of them
