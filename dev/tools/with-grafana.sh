@@ -15,8 +15,10 @@ answers() { curl --fail --silent --max-time 3 --noproxy '*' --output /dev/null "
 
 # Ctrl-C on a pipeline ends the reader first, and Docker would end at its next line. So its output waits.
 remove() {
-	output=$(compose down --volumes 2>&1) || true
+	status=0
+	output=$(compose down --volumes 2>&1) || status=$?
 	echo "$output"
+	return $status
 }
 
 trap remove EXIT
