@@ -229,8 +229,8 @@ func (s *pythonService) restartDatabase(t *testing.T) {
 	must(t, s.server.Start(t.Context()))
 }
 
-// oneLeader returns a query for a term that began after that time. This many replicas must have answered a scrape since,
-// and only the one that holds the lock may claim to lead.
+// oneLeader returns a query for a term that began after that time. This many replicas must have answered a scrape
+// since, and only the one that holds the lock may claim to lead.
 func oneLeader(after time.Time, replicas int) string {
 	return fmt.Sprintf(`plexsphere_background_leader == 1
 		and on () sum(plexsphere_background_leader) == 1
