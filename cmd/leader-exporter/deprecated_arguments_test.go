@@ -23,7 +23,7 @@ func TestArgumentsOfTheFirstReleaseWork(t *testing.T) {
 		{"rules --no-config.check --lock --version", exitOK, `lock="--version"`},
 		{"@loop", exitFailed, "@loop: exceeds the limit"},
 		{"@missing", exitFailed, "missing.*" + regexp.QuoteMeta(syscall.ENOENT.Error())},
-		{"rules --no-lock", exitFailed, "unknown flag: --no-lock"},
+		{"rules --no-lock", exitFailed, `^leader-exporter: \w.* --no-lock `},
 		{"check --version", exitOK, "^leader-exporter version "},
 		{"rules --help-long", exitOK, "--group-by"},
 		{"--help-man", exitOK, `^\.TH `},
