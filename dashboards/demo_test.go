@@ -13,8 +13,12 @@ import (
 )
 
 // Tests have no Docker, so a stand-in prints its arguments. Like any Go program, it ends if that hits a closed pipe.
-// Otherwise, it saves them as its last call.
+// Otherwise, it saves them as its last call. Once its daemon has stopped, each call fails.
 const standInForDocker = `#!/bin/sh
+if [ -e "$0.stopped" ]; then
+	echo "cannot connect to the daemon" >&2
+	exit 1
+fi
 echo "$@" && echo "$@" >"$0.called"
 `
 
@@ -86,5 +90,17 @@ func TestDemoRemovesGrafanaWithoutAReader(t *testing.T) {
 	ended := script.Run()
 	if call, err := os.ReadFile(called); err != nil || !strings.Contains(string(call), " down ") {
 		t.Errorf("the script ended with %v, and its last call of Docker was %q, %v", ended, call, err)
+	}
+}
+
+// Docker's daemon stops while the demo runs, and the demo itself succeeds.
+func TestDemoFailsIfItCannotRemoveGrafana(t *testing.T) {
+	script, called := newGrafanaScript(t, "90", func(http.ResponseWriter, *http.Request) {})
+	stopped := filepath.Join(filepath.Dir(called), "docker.stopped")
+	script.Args = append(script.Args[:3], "touch", stopped) // in place of the demo
+
+	out, err := script.CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "cannot connect to the daemon") {
+		t.Errorf("got %v, want a failure with Docker's error:\n%s", err, out)
 	}
 }
