@@ -17,6 +17,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
 
@@ -68,12 +70,12 @@ func (r *strictRegistry) manifests() []string {
 }
 
 func TestPushEndsWithTheTagOfTheVersion(t *testing.T) {
-	layout := filepath.Join(built(t), "image")
+	folder := filepath.Join(built(t), "image")
 
 	for kind, hasAPI := range map[string]bool{"with the referrers API": true, "without it": false} {
 		t.Run(kind, func(t *testing.T) {
 			r, tag := startRegistry(t, hasAPI, false)
-			if err := push(t.Context(), layout, tag.Repository.Name()); err != nil {
+			if err := push(t.Context(), folder, tag.Repository.Name()); err != nil {
 				t.Fatal(err)
 			}
 			pull(t, tag) // finds the SBOMs
@@ -88,11 +90,28 @@ func TestPushEndsWithTheTagOfTheVersion(t *testing.T) {
 
 	t.Run("on a registry that refuses SBOMs", func(t *testing.T) {
 		_, tag := startRegistry(t, false, true)
-		if err := push(t.Context(), layout, tag.Repository.Name()); err == nil || !strings.Contains(err.Error(), "SBOM") {
+		if err := push(t.Context(), folder, tag.Repository.Name()); err == nil || !strings.Contains(err.Error(), "SBOM") {
 			t.Errorf("got %v, want an error about the SBOM", err)
 		}
 		if _, err := remote.Index(tag); err != nil {
 			t.Error(err)
 		}
 	})
+}
+
+// A build first writes an empty layout, and then adds the image.
+func TestPushRefusesTheLayoutOfAnInterruptedBuild(t *testing.T) {
+	folder := t.TempDir()
+	if _, err := layout.Write(folder, empty.Index); err != nil {
+		t.Fatal(err)
+	}
+	r, tag := startRegistry(t, true, false)
+
+	err := push(t.Context(), folder, tag.Repository.Name())
+	if err == nil || !strings.Contains(err.Error(), folder+" has no image: run make image") {
+		t.Errorf("got %v, want an error with the folder and the repair", err)
+	}
+	if pushed := r.manifests(); len(pushed) > 0 {
+		t.Errorf("the registry got %q", pushed)
+	}
 }
