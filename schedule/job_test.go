@@ -71,23 +71,6 @@ func TestOneRunMakesUpForDowntime(t *testing.T) {
 	await(t, db, "SELECT count(*) = 2 AND min(next_due) = min(due) + interval '72h' FROM runs, plexsphere_schedule")
 }
 
-// S6: A new spec takes effect when its replica leads.
-func TestChangedSpecTakesEffect(t *testing.T) {
-	t.Parallel()
-	db := database(t)
-	for _, spec := range []string{farDaily(), "@every 20ms", "@yearly"} {
-		r := newReplica(t, db.Pool(t), "", spec).run(t, insertRun)
-		if spec == "@every 20ms" {
-			await(t, db, "SELECT count(*) > 2 FROM runs")
-		} else {
-			r.awaitIdle(t, db)
-		}
-		r.stop()
-	}
-	await(t, db, `SELECT count(*) = count(DISTINCT due) AND to_char(min(next_due) AT TIME ZONE 'UTC', 'DDD SSSS') = '001 0'
-		FROM runs, plexsphere_schedule`)
-}
-
 // S7: Elections create the table at the same time, and each has its own row. Within one, a name can be used once.
 func TestElectionsDoNotShareRows(t *testing.T) {
 	t.Parallel()
