@@ -31,7 +31,8 @@ func endedSession(t *testing.T, s *pythonService, _ string) (passes verdict, und
 func frozenSession(t *testing.T, s *pythonService, leader string) (passes verdict, undo func()) {
 	manual.Page(t, "| Run `sudo kill -STOP PID`, which imitates a failed network. | "+
 		"Nobody works, and the leader has connected again. |")
-	pid, conn := s.lockSession(t), (&pgtest.DB{DSN: s.server.DSN("postgres")}).Connect(t)
+	pid := s.lockSession(t)
+	conn := (&pgtest.DB{DSN: s.server.DSN("postgres")}).Connect(t)
 	nobodyWorks := s.hasResult(t, "count(plexsphere_background_leader == 0) == 2")
 	return func() (bool, string) {
 		var sessions int
@@ -42,6 +43,30 @@ func frozenSession(t *testing.T, s *pythonService, leader string) (passes verdic
 		}
 		return nobodyWorks()
 	}, freeze(t, pid)
+}
+
+// The manual's 12 seconds outlast the wait for a check and its time limit. So this stall ends when the leader gives up.
+func stalledSession(t *testing.T, s *pythonService, leader string) (passes verdict, undo func()) {
+	manual.Page(t, "| Run `sudo sh -c 'kill -STOP PID; sleep 12; kill -CONT PID'`. | "+
+		"Exactly one replica works, and the lock has another `PID`. |")
+	pid := s.lockSession(t)
+	logged := len(s.processes[leader].Log.String())
+	oneWorks := s.hasResult(t, oneLeader(time.Now(), 2))
+
+	thaw := freeze(t, pid)
+	s.awaitGivingUp(t, leader, logged)
+	thaw()
+
+	conn := (&pgtest.DB{DSN: s.server.DSN("postgres")}).Connect(t)
+	return func() (bool, string) {
+		var moved bool
+		must(t, conn.QueryRow(t.Context(), "SELECT count(*) = 1 FROM pg_locks WHERE locktype = 'advisory' AND pid <> $1",
+			pid).Scan(&moved))
+		if !moved {
+			return false, "no other session has the lock"
+		}
+		return oneWorks()
+	}, func() {}
 }
 
 func frozenLeader(t *testing.T, s *pythonService, leader string) (passes verdict, undo func()) {
@@ -57,22 +82,43 @@ func (s *pythonService) pass(t *testing.T, test lockTest, leader string) (undo f
 	return undo
 }
 
+// keepingItsSession returns the edits with which the example abandons a slow call, but never ends its session. As in a
+// pool, the service's requests use that session afterwards, so it is never idle for long.
+func keepingItsSession() []string {
+	return append(without(timeLimit),
+		`conn\.execute\(query, values\)`, "ThreadPoolExecutor().submit(conn.execute, query, values).result(INTERVAL)",
+		`import psycopg\n`, `import psycopg
+from concurrent.futures import ThreadPoolExecutor
+
+def serve_requests(conn):
+    while True:
+        conn.execute("SELECT 1")
+        time.sleep(0.1)
+
+def give_back(conn, *_):
+    threading.Thread(target=serve_requests, args=[conn], daemon=True).start()
+
+psycopg.Connection.__exit__ = give_back
+`)
+}
+
 // Each test is judged when its fault has paged. The exporter has the check interval that "locks" suggests.
 func testLockCodeWithoutASafeguard(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		test    lockTest
-		without []string
-		page    string
+		test  lockTest
+		edits []string
+		page  string
 	}{
 		// The idle timeout must go too, or it would end the session before the test does.
-		"heartbeat":    {endedSession, []string{heartbeat, idleTimeout}, "Multiple.*2 replicas of deployment reports"},
-		"time limit":   {frozenSession, []string{timeLimit}, "Missing.*The lock is held by LEADER"},
-		"idle timeout": {frozenLeader, []string{idleTimeout}, "Missing.*The lock is held by LEADER"},
+		"heartbeat":    {endedSession, without(heartbeat, idleTimeout), "Multiple.*2 replicas of deployment reports"},
+		"time limit":   {frozenSession, without(timeLimit), "Missing.*The lock is held by LEADER"},
+		"own session":  {stalledSession, keepingItsSession(), "Missing.*The lock is held by LEADER"},
+		"idle timeout": {frozenLeader, without(idleTimeout), "Missing.*The lock is held by LEADER"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := startPython(t, "none", c.without...)
+			s := startPython(t, "none", c.edits...)
 			leader := s.awaitOneLeader(t, time.Time{}, 2)
 			passes, _ := c.test(t, s, leader)
 			s.awaitPage(t, "BackgroundLeader"+strings.Replace(c.page, "LEADER", leader, 1))

@@ -33,6 +33,14 @@ const (
 	timeLimit   = `alarm\.start\(\)`
 )
 
+// without returns the edits that remove these safeguards from the example.
+func without(safeguards ...string) (edits []string) {
+	for _, pattern := range safeguards {
+		edits = append(edits, pattern, "pass")
+	}
+	return edits
+}
+
 // Two copies of examples/python run beside the exporter, Prometheus and Alertmanager, and check once a second.
 func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 	t.Setenv("PATH", rig.Commands(t)+":"+os.Getenv("PATH"))
@@ -62,6 +70,9 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 		thaw()
 		leader = s.awaitOneLeader(t, began, 2)
 
+		s.pass(t, stalledSession, leader)
+		leader = s.awaitOneLeader(t, began, 2)
+
 		began = time.Now()
 		thaw = s.pass(t, frozenLeader, leader)
 		worked := strings.Count(s.processes[leader].Log.String(), "working")
@@ -78,10 +89,7 @@ func TestLongServiceWithOnlyTheGauge(t *testing.T) {
 		// Only its own time limit tells the leader that the network is cut.
 		began, logged := time.Now(), len(s.processes[leader].Log.String())
 		s.network.Cut()
-		pgtest.Eventually(t, patience, "the leader gives up its connection", func() (bool, string) {
-			log := s.processes[leader].Log.String()[logged:]
-			return strings.Contains(log, "no connection"), log
-		})
+		s.awaitGivingUp(t, leader, logged)
 		s.await(t, "sum(plexsphere_background_leader) == 0")
 		s.network.Heal()
 		s.awaitOneLeader(t, began, 2)
@@ -172,9 +180,9 @@ type pythonService struct {
 }
 
 // startPython starts two replicas, and gives the exporter this check interval.
-func startPython(t *testing.T, checkInterval string, without ...string) *pythonService {
+func startPython(t *testing.T, checkInterval string, edits ...string) *pythonService {
 	t.Helper()
-	s, replicas := newPython(t, without...), make([]string, 2)
+	s, replicas := newPython(t, edits...), make([]string, 2)
 	for i := range replicas {
 		var err error
 		replicas[i], err = freeport.Address()
@@ -185,14 +193,11 @@ func startPython(t *testing.T, checkInterval string, without ...string) *pythonS
 	return s
 }
 
-// newPython starts the database, and copies the example without the statements that match a pattern.
-func newPython(t *testing.T, without ...string) *pythonService {
+// newPython starts the database, and copies the example with these pairs of a pattern and its replacement.
+func newPython(t *testing.T, edits ...string) *pythonService {
 	t.Helper()
 	folder := t.TempDir()
-	edits := []string{`INTERVAL = 5\.0`, "INTERVAL = 1.0"}
-	for _, pattern := range without {
-		edits = append(edits, pattern, "pass")
-	}
+	edits = append([]string{`INTERVAL = 5\.0`, "INTERVAL = 1.0"}, edits...)
 	s := &pythonService{
 		server: pgtest.Cluster(t, pgserver.Options{}), program: copyEdited(t, folder, "examples/python/replica.py", edits...),
 		processes: map[string]*rig.Process{}, commands: map[string]*exec.Cmd{},
@@ -243,6 +248,15 @@ func (s *pythonService) awaitOneLeader(t *testing.T, after time.Time, replicas i
 	t.Helper()
 	answer := s.await(t, oneLeader(after, replicas))
 	return regexp.MustCompile(`"instance":"([^"]*)"`).FindStringSubmatch(answer)[1]
+}
+
+// awaitGivingUp waits until the leader gives up its connection. It ignores the bytes that were logged before the fault.
+func (s *pythonService) awaitGivingUp(t *testing.T, leader string, logged int) {
+	t.Helper()
+	pgtest.Eventually(t, patience, "the leader gives up its connection", func() (bool, string) {
+		log := s.processes[leader].Log.String()[logged:]
+		return strings.Contains(log, "no connection"), log
+	})
 }
 
 // await returns the answer of Prometheus once the query has a result.

@@ -21,7 +21,7 @@ import (
 // Three workers of gunicorn follow docs/gauge.md, up to its test. They do not notice a lost connection.
 func testWorkersOnOnePort(t *testing.T) {
 	t.Parallel()
-	s := newPython(t, heartbeat, idleTimeout)
+	s := newPython(t, without(heartbeat, idleTimeout)...)
 	address, err := freeport.Address()
 	must(t, err)
 	cmd := exec.Command(python(), "-m", "gunicorn", "--workers=3", "--bind="+address, "app:metrics")
