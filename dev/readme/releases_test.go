@@ -3,6 +3,7 @@ package readme
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,28 +40,54 @@ func TestEachRecordedReleaseHasANumber(t *testing.T) {
 	}
 }
 
-// A release needs a section on the upgrade page if the part of the changelog that follows it has a [CHANGE]. That
-// part links to the section even without a [CHANGE], because corrected advice has only an upgrade note.
-func TestUpgradePageHasASectionForEachReleaseThatNeedsOne(t *testing.T) {
+func TestChangelogsHaveSectionsOnlyForTaggedVersions(t *testing.T) {
 	texts := documents(t)
-
-	// Oldest first, so parts[n] lists what has changed since release n.
-	parts := strings.Split(texts["CHANGELOG.md"], "\n## ")[1:]
-	slices.Reverse(parts)
-	if want := len(releases(t)); len(parts) < want {
-		t.Fatalf("CHANGELOG.md has %d parts for %d releases", len(parts), want)
-	}
-
-	for number := 1; number < len(parts); number++ {
-		heading := "## If you come from release " + strconv.Itoa(number)
-		hasSection := strings.Contains(texts[upgradePage], "\n"+heading+"\n")
-		if strings.Contains(parts[number], "[CHANGE]") && !hasSection {
-			t.Errorf("%s has no section %q, but the changelog has a [CHANGE] after that release", upgradePage, heading)
+	for name, valid := range map[string]*regexp.Regexp{
+		"CHANGELOG.md":                regexp.MustCompile(`^(\[Unreleased\]|\[\d+\.\d+\.\d+\S*\] - \d{4}-\d\d-\d\d)$`),
+		"grafana-plugin/CHANGELOG.md": regexp.MustCompile(`^(Unreleased|\d+\.\d+\.\d+\S*)$`),
+	} {
+		all := sections(texts[name])
+		if len(all) == 0 {
+			t.Errorf("%s has no section", name)
 		}
-
-		link := upgradePage + "#if-you-come-from-release-" + strconv.Itoa(number)
-		if hasSection && !slices.Contains(links(parts[number]), link) {
-			t.Errorf("the part of the changelog after release %d does not link to %s", number, link)
+		for heading := range all {
+			if !valid.MatchString(heading) {
+				t.Errorf("%s has the section %q, which is neither Unreleased nor a version", name, heading)
+			}
 		}
 	}
+}
+
+// A section becomes the release notes, so it must itself lead to what its readers have to do.
+func TestChangeThatNeedsActionLinksToItsUpgradeNotes(t *testing.T) {
+	isUpgradeSection := func(link string) bool { return strings.Contains(link, upgradePage+"#if-you-come-from-release-") }
+	for heading, text := range sections(documents(t)["CHANGELOG.md"]) {
+		if strings.Contains(text, "[CHANGE]") && !slices.ContainsFunc(links(text), isUpgradeSection) {
+			t.Errorf("the changelog's section %s has a [CHANGE], but no link to a section of %s", heading, upgradePage)
+		}
+	}
+}
+
+// Readers choose the sections by the numbers in the table of releases.
+func TestUpgradeNotesAreForListedReleases(t *testing.T) {
+	newest := len(releases(t))
+	for heading := range sections(documents(t)[upgradePage]) {
+		if heading == "If you roll back" {
+			continue
+		}
+		number, err := strconv.Atoi(strings.TrimPrefix(heading, "If you come from release "))
+		if err != nil || number > newest {
+			t.Errorf("%s has the section %q, but %s lists releases 1 to %d", upgradePage, heading, releasesPage, newest)
+		}
+	}
+}
+
+// sections returns the text below each heading of the second level.
+func sections(document string) map[string]string {
+	texts := make(map[string]string)
+	for _, section := range strings.Split(document, "\n## ")[1:] {
+		heading, text, _ := strings.Cut(section, "\n")
+		texts[heading] = text
+	}
+	return texts
 }
