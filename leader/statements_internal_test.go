@@ -17,11 +17,19 @@ func TestPostgresTerminateIgnoresOtherDatabases(t *testing.T) {
 	if _, err := safesql.Query(t.Context(), holder.PgConn(), `SELECT pg_advisory_lock(`+statements.key+`)`); err != nil {
 		t.Fatal(err)
 	}
-	for db, want := range map[*pgtest.DB]int{ours: 0, theirs: 1} {
-		statement := terminate(holder.PgConn().PID(), statements.isLeaderLock)
+	statement := terminate(holder.PgConn().PID(), statements.isLeaderLock)
+	expectEnded := func(db *pgtest.DB, want int) {
+		t.Helper()
 		result, err := safesql.Query(t.Context(), db.Connect(t).PgConn(), statement)
-		if err != nil || len(result.Rows) != want {
-			t.Errorf("%d backends ended, %v; want %d", len(result.Rows), err, want)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(result.Rows) != want {
+			t.Fatalf("%d backends ended; want %d", len(result.Rows), want)
 		}
 	}
+
+	// The order matters: once the holder has ended, no statement can find it.
+	expectEnded(ours, 0)
+	expectEnded(theirs, 1)
 }
