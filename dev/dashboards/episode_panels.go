@@ -68,8 +68,8 @@ func totalsPanel() *dashboard.PanelBuilder {
 	return panel{
 		title: "Gaps and overlaps",
 		description: "\"Led\" is a share of the time that the exporter saw, and even a healthy handover lowers it. An " +
-			"outage of the database is unknown time, here that of the exporter with the most. The replicas' columns need " +
-			"the recording rules.",
+			"outage of the database counts as unknown time. With several exporters, the table shows the longest unknown " +
+			"time that one of them reports. The replicas' columns need the recording rules.",
 	}.table([]label{{"deployment", "Deployment", 0}, {"election", "Election", 90}},
 		led, unseen, longest("gap"), longest("overlap"))
 }
