@@ -1,67 +1,27 @@
-// Uses the built plugin in Chromium. TestBuiltPluginWorksInABrowser in pkg/plugin runs this file, and serves the
-// plugin and its backend at BACKEND_URL. Its exporter sees the terms of a and b, and a job in each state.
-//
-// GRAFANA_PACKAGES can name a folder whose node_modules has other versions of Grafana's packages and of React.
-// PICTURE can name a file for a picture of the query editor.
-import { build } from 'esbuild';
-import { execFileSync } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
-import { chromium, type Browser, type JSHandle, type Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+// Uses the built plugin's editors. PICTURE can name a file for a picture of the query editor.
+import { describe, expect, it } from 'vitest';
 
-import type { Editor, Host } from './host';
+import type { Editor, Model } from './host';
+import { annotation, host, page, panel, row } from './page';
 
-const { BACKEND_URL = '', GRAFANA_PACKAGES = '.', PICTURE } = process.env;
-let browser: Browser;
-let page: Page;
-let host: JSHandle<Host>;
-const errors: string[] = [];
+const { PICTURE } = process.env;
 
-async function bundleHost() {
-  const contents = await readFile('browser/host.tsx', 'utf8');
-  const { outputFiles } = await build({
-    stdin: { contents, loader: 'tsx', resolveDir: resolve(GRAFANA_PACKAGES) },
-    nodePaths: [resolve('node_modules')],
-    bundle: true,
-    write: false,
-    logLevel: 'error',
-    loader: { '.css': 'empty' },
-    // Libraries such as lodash must not find the function define, which SystemJS adds for plugins.
-    define: { 'process.env.NODE_ENV': '"production"', 'process.env': '{}', global: 'window', define: 'undefined' },
-  });
-  return outputFiles[0]?.text;
+async function mount(editor: Editor, value: Model) {
+  await page.mouse.move(0, 0); // a tooltip could cover the next control
+  await host.evaluate((h, m) => h.mount(m.editor, m.value), { editor, value });
 }
 
-beforeAll(async () => {
-  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
-  browser = await chromium.launch({ executablePath });
-  page = await browser.newPage({ viewport: { width: 1000, height: 800 } });
-  page.on('pageerror', (error) => errors.push(error.stack ?? error.message));
-  const body = await bundleHost();
-  await page.route(
-    (url) => url.origin !== BACKEND_URL,
-    (route) => route.abort()
-  );
-  await page.route('**/host.js', (route) => route.fulfill({ body, contentType: 'text/javascript; charset=utf-8' }));
-  await page.route('**/img/icons/**', (route) => {
-    const icon = route.request().url().replace(/.*\/img\//, '');
-    return route.fulfill({ path: `node_modules/@grafana/ui/dist/public/img/${icon}` }).catch(() => route.abort());
-  });
-  await page.goto(BACKEND_URL);
-  expect(errors).toEqual([]);
-  host = await page.evaluateHandle(() => window.host);
-});
-afterEach(() => expect(errors.splice(0)).toEqual([]));
-afterAll(() => browser.close());
-
-const mount = (editor: Editor, value: object) => host.evaluate((h, m) => h.mount(m.editor, m.value), { editor, value });
-const value = () => host.evaluate((h) => h.value);
+const replace = (value: Model) => host.evaluate((h, given) => h.replace(given), value);
+const value = () => host.evaluate((h) => h.value as object);
 const runs = () => host.evaluate((h) => h.runs);
-const result = () => host.evaluate((h) => h.query(h.value));
+const result = async () => {
+  const { rows, marks } = await panel(await value());
+  return [...rows, ...marks];
+};
 const radio = (name: string) => page.getByRole('radio', { name, exact: true });
 const filter = (name: string) => page.getByRole('combobox', { name });
-const row = (fields: object): unknown => expect.objectContaining(fields);
+const limitField = () => page.getByRole('spinbutton');
+const isSelected = async (name: string) => (await page.getByText(name, { exact: true }).count()) > 0;
 
 it('passes the health check', async () => {
   await expect.poll(() => host.evaluate((h) => h.health())).toMatchObject({ status: 'success' });
@@ -100,11 +60,36 @@ describe('the query editor', () => {
 
   it('keeps the limit in the valid range', async () => {
     await mount('query', { refId: 'A', queryType: 'terms' });
-    for (const [typed, limit] of Object.entries({ '99999': 10000, '-3': undefined })) {
-      await page.getByRole('spinbutton').fill(typed);
+    for (const [typed, limit] of Object.entries({ '20000': 10000, '99999': 10000, '-3': undefined })) {
+      await limitField().fill(typed);
       await page.keyboard.press('Tab');
       expect(await value()).toEqual({ refId: 'A', queryType: 'terms', limit });
+      expect(await limitField().inputValue()).toBe(String(limit ?? ''));
     }
+  });
+
+  it('follows a query that Grafana replaces, and does not write the old one back', async () => {
+    await mount('query', { refId: 'A', queryType: 'timeline', targets: ['old'] });
+    await limitField().fill('5');
+    await page.keyboard.press('Tab');
+    const next = { refId: 'A', queryType: 'terms', targets: ['new'], limit: 500 };
+    await replace(next);
+    expect([await radio('Terms').isChecked(), await limitField().inputValue()]).toEqual([true, '500']);
+    expect([await isSelected('old'), await isSelected('new')]).toEqual([false, true]);
+    await limitField().press('Tab');
+    expect(await value()).toEqual(next);
+  });
+
+  // A row of a Mixed panel keeps its model when you change its data source.
+  it.each([
+    ['Prometheus', { expr: 'up', range: true, legendFormat: '__auto' }],
+    ['Loki', { expr: '{job="api"}', queryType: 'range', maxLines: 100 }],
+    ['Tempo', { query: '{}', queryType: 'traceql', limit: 20 }],
+    ['InfluxDB', { measurement: 'cpu', limit: '10', tags: [] }],
+  ])('turns a query of %s into one of ours', async (_, model) => {
+    await mount('query', { refId: 'A', ...model });
+    await radio('Terms').click();
+    await expect.poll(result).toEqual([row({ holder: 'b' }), row({ holder: 'a' })]);
   });
 
   it("offers the exporter's names, and accepts variables", async () => {
@@ -128,21 +113,59 @@ describe('the query editor', () => {
   });
 });
 
-it('edits annotations, which always show handovers', async () => {
-  await mount('annotation', { refId: 'Anno', queryType: 'terms' });
-  expect(await page.getByRole('radio').count()).toBe(0);
-  await page.getByRole('spinbutton').fill('1');
-  await page.keyboard.press('Tab');
-  const titles = (await host.evaluate((h) => h.annotations(h.value))).map(({ title }) => title);
-  expect(titles.filter((title) => title !== 'no leader')).toEqual(['b got the lock']);
+describe('the annotation editor', () => {
+  const titles = async () =>
+    (await annotation({ target: await value() })).map(({ title }) => title).filter((title) => title !== 'no leader');
+
+  it.each([
+    ['an empty query', { refId: 'Anno' }],
+    ['another type', { refId: 'Anno', queryType: 'terms' }],
+    ["Grafana's own annotations", { refId: 'Anno', type: 'tags', tags: ['deploy'], matchAny: false, limit: 100 }],
+  ])('always shows handovers, also for %s', async (_, model) => {
+    await mount('annotation', model);
+    expect(await page.getByRole('radio').count()).toBe(0);
+    expect(await titles()).toEqual(['a got the lock', 'b got the lock']);
+    await limitField().fill('1');
+    await page.keyboard.press('Tab');
+    expect(await titles()).toEqual(['b got the lock']);
+  });
+
+  it('follows a query that Grafana replaces', async () => {
+    await mount('annotation', { refId: 'Anno' });
+    await limitField().fill('1');
+    await page.keyboard.press('Tab');
+    await replace({ refId: 'Anno' });
+    expect(await limitField().inputValue()).toBe('');
+  });
 });
 
-it('edits a variable, which gets the names', async () => {
-  await mount('variable', { refId: 'V', kind: 'databases' });
-  await radio('Locks').click();
-  expect(await filter('Locks').count()).toBe(0);
-  expect(await host.evaluate((h) => h.variable(h.value))).toEqual([{ text: 'background-leader' }]);
-  expect(await host.evaluate((h) => h.variable({ ...h.value, targets: ['another'] }))).toEqual([]);
+describe('the variable editor', () => {
+  const names = () => host.evaluate((h) => h.listVariable(h.value));
+
+  it.each([
+    ['an empty query', ''],
+    ['a query of Prometheus', { refId: 'PrometheusVariableQueryEditor-VariableQuery', qryType: 1, query: 'up' }],
+    ['a string', 'label_values(job)'],
+  ])('lists the targets for %s, and then what you select', async (_, model) => {
+    await mount('variable', model);
+    expect([await radio('Targets').isChecked(), await names()]).toEqual([true, ['prod-eu']]);
+    await radio('Locks').click();
+    expect(await names()).toEqual(['background-leader']);
+    expect(await value()).not.toHaveProperty('0');
+  });
+
+  it('drops the filter that another kind of names hides, and keeps the others', async () => {
+    await mount('variable', { refId: 'V', kind: 'databases', targets: ['prod-$region'], locks: ['another'] });
+    await radio('Locks').click();
+    expect([await filter('Locks').count(), await names()]).toEqual([0, ['background-leader']]);
+    expect(await value()).toEqual({ refId: 'V', kind: 'locks', targets: ['prod-$region'] });
+  });
+
+  it('follows a saved variable that filters its own names, and shows that filter', async () => {
+    await mount('variable', '');
+    await replace({ refId: 'V', kind: 'locks', locks: ['another'] });
+    expect([await radio('Locks').isChecked(), await isSelected('another'), await names()]).toEqual([true, true, []]);
+  });
 });
 
 describe('the settings page', () => {
@@ -157,6 +180,14 @@ describe('the settings page', () => {
     await mount('config', { ...options, secureJsonFields: { bearerToken: true } });
     await page.getByRole('button', { name: /reset/i }).click();
     expect(await value()).toMatchObject({ secureJsonData: { bearerToken: '' } });
+  });
+
+  it('follows the settings with which Grafana answers "Save & test"', async () => {
+    await mount('config', options);
+    await page.getByLabel(/^Bearer token/).fill('t');
+    await replace({ ...options, url: 'http://saved', secureJsonFields: { bearerToken: true } });
+    expect(await page.getByPlaceholder('http://leader-exporter:18861').inputValue()).toBe('http://saved');
+    expect(await page.getByLabel(/^Bearer token/).inputValue()).not.toBe('t');
   });
 
   it("does not offer to forward the user's identity", async () => {

@@ -1,5 +1,5 @@
 // A page that stands in for Grafana. It loads the built module.js with SystemJS, provides Grafana's published packages
-// to it, and sends its requests to the paths of Grafana's HTTP API.
+// to it, and shows its editors.
 import 'systemjs/dist/system.js';
 import 'systemjs/dist/extras/amd.js';
 import 'systemjs/dist/extras/named-register.js';
@@ -15,22 +15,25 @@ import * as rxjs from 'rxjs';
 
 import type { LeaderDatasource } from '../src/datasource';
 import type { plugin as Plugin } from '../src/module';
-import type { LeaderQuery, LeaderVariableQuery } from '../src/types';
+import * as dashboard from './dashboard';
+import { isLiveConnected, setServices, settings } from './services';
 
 export type Editor = 'query' | 'annotation' | 'variable' | 'config';
+/** Model is the value of an editor. The variables of some data sources have a string. */
+export type Model = object | string;
 
 /** Host is what a test can use in the page. */
-export interface Host {
+export interface Host extends Pick<typeof dashboard, 'openPanel' | 'openAnnotation' | 'listVariable' | 'shown'> {
   /** mount replaces the page's content with an editor of this value. */
-  mount(editor: Editor, value: object): void;
+  mount(editor: Editor, value: Model): void;
+  /** replace gives the open editor another value, as Grafana does for a query from the history of Explore. */
+  replace(value: Model): void;
   /** value is the editor's current value, and runs is how often it has asked to run its query. */
-  value: object;
+  value: Model;
   runs: number;
   health(): Promise<{ status: string; message: string }>;
-  /** query returns the rows of the first frame. A value is the text that a panel would show. */
-  query(query: object): Promise<Array<Record<string, string>>>;
-  annotations(query: object): ReturnType<Host['query']>;
-  variable(query: object): Promise<unknown[]>;
+  explore(query: object, isLive: boolean): void;
+  isLiveConnected: typeof isLiveConnected;
 }
 
 declare global {
@@ -39,29 +42,7 @@ declare global {
   }
 }
 
-const theme = data.createTheme({ colors: { mode: 'dark' } });
-const variables: Record<string, string> = { $lock: 'background-leader' };
-const settings = { id: 1, uid: 'uid', type: 'plexsphere-leader-datasource', name: 'Leader', jsonData: {}, meta: {} };
-
-async function send({ url, method, params, data: body }: runtime.BackendSrvRequest) {
-  const address = params ? `${url}?${data.urlUtil.toUrlParams(params)}` : url;
-  const response = await fetch(address, { method, body: body === undefined ? undefined : JSON.stringify(body) });
-  const result = { status: response.status, data: (await response.json()) as unknown };
-  if (!response.ok) {
-    throw Object.assign(new Error(response.statusText), result);
-  }
-  return result;
-}
-
-// The plugin uses only these parts of Grafana's services.
-function setServices() {
-  const backend = { fetch: (request: runtime.BackendSrvRequest) => rxjs.defer(() => send(request)) };
-  runtime.setBackendSrv(backend as unknown as runtime.BackendSrv);
-  runtime.setTemplateSrv({ replace: (text = '') => variables[text] ?? text } as runtime.TemplateSrv);
-  runtime.setDataSourceSrv({ getInstanceSettings: () => settings } as unknown as runtime.DataSourceSrv);
-  runtime.setAppEvents(new data.EventBusSrv());
-}
-
+// public/app/features/plugins/loader/sharedDependencies.ts
 async function loadPlugin() {
   const provided = {
     react: React,
@@ -78,27 +59,11 @@ async function loadPlugin() {
   return (await System.import<{ plugin: typeof Plugin }>('./plugin/module.js')).plugin;
 }
 
-function request<Query extends LeaderQuery | LeaderVariableQuery>(query: object) {
-  const range = { from: data.dateTime().subtract(1, 'hour'), to: data.dateTime().add(1, 'minute') };
-  return { range, scopedVars: {}, targets: [{ refId: 'A', ...query }] } as data.DataQueryRequest<Query>;
-}
-
-async function rows(datasource: LeaderDatasource, query: object) {
-  const response = await rxjs.lastValueFrom(datasource.query(request(query)));
-  const [frame] = response.data as data.DataFrame[];
-  if (response.errors?.length || !frame) {
-    throw new Error(`no frame: ${JSON.stringify(response.errors)}`);
-  }
-  const text = (field: data.Field, row: number) => data.getDisplayProcessor({ field, theme })(field.values[row]).text;
-  return Array.from({ length: frame.length }, (_, row) =>
-    Object.fromEntries(frame.fields.map((field) => [field.name, text(field, row)]))
-  );
-}
-
 async function start(): Promise<Host> {
-  setServices();
   const plugin = await loadPlugin();
-  const datasource = new plugin.DataSourceClass(settings as data.DataSourceInstanceSettings);
+  const datasource = new plugin.DataSourceClass(settings);
+  const source = datasource as unknown as data.DataSourceApi;
+  setServices(source);
   const variableSupport = datasource.variables as data.CustomVariableSupport<LeaderDatasource>;
   const editors = {
     query: plugin.components.QueryEditor,
@@ -107,20 +72,22 @@ async function start(): Promise<Host> {
     config: plugin.components.ConfigEditor,
   };
   const root = createRoot(document.body.appendChild(document.createElement('main')));
+  let editor: Editor = 'query';
   let mounts = 0;
 
-  function show(editor: Editor, value: object) {
+  // The properties are those of public/app/features/query/components/QueryEditorRow.tsx, and of
+  // public/app/features/datasources/components/DataSourcePluginSettings.tsx.
+  function show(value: Model) {
     const Component = editors[editor] as React.ComponentType<object>;
-    const change = (next: object) => show(editor, next);
     const props =
       editor === 'config'
-        ? { options: value, onOptionsChange: change }
-        : { datasource, query: value, onChange: change, onRunQuery: () => host.runs++ };
+        ? { options: value, onOptionsChange: show }
+        : { datasource, query: value, onChange: show, onRunQuery: () => host.runs++ };
     host.value = value;
     // Like Grafana's own state, the new value must reach the editor before the next key does.
     flushSync(() =>
       root.render(
-        <data.ThemeContext.Provider value={theme}>
+        <data.ThemeContext.Provider value={dashboard.theme}>
           <ui.GlobalStyles />
           <Component key={mounts} {...props} />
           <ui.PortalContainer />
@@ -132,17 +99,18 @@ async function start(): Promise<Host> {
   const host: Host = {
     value: {},
     runs: 0,
-    mount(editor, value) {
-      [host.runs, mounts] = [0, mounts + 1];
-      show(editor, value);
+    ...dashboard,
+    mount(next, value) {
+      editor = next;
+      mounts++;
+      host.runs = 0;
+      // public/app/features/dashboard-scene/settings/variables/components/QueryVariableForm.tsx
+      show(editor === 'variable' && !value ? (variableSupport.getDefaultQuery?.() ?? value) : value);
     },
+    replace: show,
     health: () => datasource.testDatasource(),
-    query: (query) => rows(datasource, query),
-    annotations(query) {
-      const annotation = { name: 'Leaders', enable: true, iconColor: 'red', target: { refId: 'Anno', ...query } };
-      return rows(datasource, datasource.annotations.prepareQuery?.(annotation) ?? {});
-    },
-    variable: async (query) => (await rxjs.lastValueFrom(variableSupport.query(request(query)))).data as unknown[],
+    explore: (query, isLive) => dashboard.explore(source, query, isLive),
+    isLiveConnected,
   };
   return host;
 }

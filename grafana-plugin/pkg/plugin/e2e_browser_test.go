@@ -2,6 +2,7 @@ package plugin_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -17,7 +18,7 @@ import (
 	"github.com/grafana/grafana-plugin-sdk-go/genproto/pluginv2"
 )
 
-// The checks are in browser/plugin.test.ts. They use what "make plugin" has built.
+// The checks are in the folder browser. They use what "make plugin" has built.
 func TestBuiltPluginWorksInABrowser(t *testing.T) {
 	binary := "../../dist/gpx_leader_" + runtime.GOOS + "_" + runtime.GOARCH
 	if _, err := os.Stat(binary); err != nil {
@@ -40,6 +41,7 @@ func TestBuiltPluginWorksInABrowser(t *testing.T) {
 	mux.Handle("GET /api/datasources/uid/uid/health", g.handle(g.health))
 	mux.Handle("GET /api/datasources/uid/uid/resources/{path}", g.handle(g.resource))
 	mux.Handle("POST /api/ds/query", g.handle(g.query))
+	mux.HandleFunc("GET /live/{path...}", g.stream)
 
 	vitest := exec.CommandContext(t.Context(), "node_modules/.bin/vitest", "run", "--config=browser/vitest.config.mts")
 	vitest.Dir, vitest.Env = "../..", append(os.Environ(), "NO_COLOR=1", "BACKEND_URL="+serve(t, mux))
@@ -49,7 +51,9 @@ func TestBuiltPluginWorksInABrowser(t *testing.T) {
 	}
 }
 
-// grafana passes requests of Grafana's HTTP API to the plugin's backend.
+// grafana passes requests of Grafana's HTTP API to the plugin's backend. It follows Grafana's pkg/api/datasources.go
+// for health and resources, pkg/services/query/query.go for queries, and pkg/services/live/runstream/manager.go for
+// streams.
 type grafana struct {
 	t        *testing.T
 	services map[string]any
@@ -114,6 +118,28 @@ func (g grafana) query(r *http.Request) (any, error) {
 		return nil, err
 	}
 	return backend.FromProto().QueryDataResponse(response)
+}
+
+// stream sends the frames of a channel as server-sent events, in place of Grafana's WebSocket.
+func (g grafana) stream(w http.ResponseWriter, r *http.Request) {
+	client, _ := g.services["stream"].(grpcplugin.StreamClient)
+	stream, err := client.RunStream(r.Context(), &pluginv2.RunStreamRequest{
+		PluginContext: g.context, Path: r.PathValue("path"),
+	})
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+
+	w.Header().Set("Content-Type", "text/event-stream")
+	for {
+		packet, err := stream.Recv()
+		if err != nil {
+			return // the browser has left the channel
+		}
+		_, _ = fmt.Fprintf(w, "data: %s\n\n", packet.GetData())
+		_ = http.NewResponseController(w).Flush()
+	}
 }
 
 // pluginContext returns what Grafana sends with each request for a data source of the exporter.
