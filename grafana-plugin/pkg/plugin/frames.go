@@ -272,10 +272,18 @@ func targetNotices(targets []exporter.Target) []data.Notice {
 	return notices
 }
 
-func truncatedNotice(terms int) data.Notice {
+func truncatedNotice(terms, limit int) data.Notice {
+	advice := "To see all terms, select a shorter time range or a higher limit."
+	switch {
+	case terms < limit: // the client has read its last page
+		advice = "The plugin has stopped searching, because the time range has too many terms that the filter excludes. " +
+			"Select a shorter time range, or at most one target, database and lock."
+	case limit == exporter.MaxTerms:
+		advice = "To see older terms, select a shorter time range."
+	}
+
 	return data.Notice{
 		Severity: data.NoticeSeverityWarning,
-		Text: fmt.Sprintf("Only the newest %d terms are shown. To see all terms, select a shorter time range or a "+
-			"higher limit.", terms),
+		Text:     fmt.Sprintf("Only the newest %d terms are shown. %s", terms, advice),
 	}
 }
