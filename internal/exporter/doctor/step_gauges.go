@@ -1,8 +1,11 @@
 package doctor
 
 import (
+	"cmp"
 	"math"
 	"slices"
+
+	"github.com/prometheus/common/model"
 )
 
 // checkSDK ends the advice for replicas that count as one, or not at all.
@@ -13,14 +16,23 @@ func checkInstances(f *facts, e *election) (findings []finding) {
 	for _, instance := range valuesOf(e.gauges, "instance") {
 		same := filter(e.gauges, func(s series) bool { return s.label("instance") == instance })
 
+		sources := f.sourcesOf(same)
+
 		var fix string
-		switch addresses := f.addressesOf(same); {
-		case len(addresses) > 1:
-			fix = "Give each of " + list(addresses) + " its own instance label."
+		switch {
+		case len(sources.hosts) > 1:
+			fix = "Give each of " + list(sources.hosts) + " its own instance label."
 		case len(valuesOf(same, "exported_instance")) > 1:
 			fix = "Set honor_labels: true in the job " + same[0].label("job") + "."
 		case len(valuesOf(same, "pid")) > 1:
 			fix = `Serve the sum of the workers, as with multiprocess_mode="livesum".`
+		case sources.count > 1 && disagree(same):
+			fix = "Give each target at " + list(sources.paths) + " its own instance label."
+		case sources.haveOwnURLs: // one process can serve its gauge at two paths, and two standbys look the same
+			findings = append(findings, found(note, neither, "Several targets at %s share the label instance=%q. If they "+
+				"are different processes, give each its own instance label.", list(sources.paths), instance)...)
+
+			continue
 		default:
 			continue
 		}
@@ -30,6 +42,20 @@ func checkInstances(f *facts, e *election) (findings []finding) {
 	}
 
 	return findings
+}
+
+// disagree reports whether the gauges cannot come from one process. In the order of their times, the samples of one
+// process change about as often as each of its gauges does. Those of a leader and a standby change with each scrape.
+func disagree(gauges []series) bool {
+	var merged series
+	explained := 2 // a new target can see a short term between two scrapes of another
+	for _, s := range gauges {
+		merged.samples = append(merged.samples, s.samples...)
+		explained += 2 * s.flips() // a slow scrape can put a change out of order
+	}
+	slices.SortStableFunc(merged.samples, func(a, b model.SamplePair) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+
+	return merged.flips() > explained
 }
 
 // checkRelays looks for gauges that have lost their timestamps. One gauge can match a scrape by chance, so all must. It
