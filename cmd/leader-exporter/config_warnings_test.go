@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -61,6 +63,38 @@ func TestEmptyPasswordFileIsNamedInAWarningAndInTheRefusedLogin(t *testing.T) {
 	want = " (" + want + ") (SQLSTATE 28P01)" // invalid_password
 	if code, _, problem := command(t, "check"); code != exitFailed || !strings.Contains(problem, want) {
 		t.Errorf("check: exit code %d\n%s", code, problem)
+	}
+}
+
+func TestRefusedLoginNamesALineForTheSocketInPgpass(t *testing.T) {
+	server, rotate := newPasswordServer(t)
+	rotate("hunter2")
+	if err := server.SetHBA(t.Context(), "local all watcher scram-sha-256", "local all all trust"); err != nil {
+		t.Fatal(err)
+	}
+	socket, home := server.SocketFolder(), t.TempDir()
+	t.Setenv("HOME", home)
+	t.Setenv("LEADER_EXPORTER_DSN", fmt.Sprintf("host=%s port=%d user=watcher dbname=postgres", socket, server.Port()))
+	named := filepath.Join(home, "named")
+
+	for _, tc := range []struct{ variable, host, want string }{
+		{"", socket, "(~/.pgpass names the socket's folder as a host: the exporter needs a line with localhost instead)"},
+		{named, socket, "(" + named + " names the socket's folder"},
+		{named, socket + "2", named + " has no password"},
+		{"", "other" + socket, "(SQLSTATE 28P01)"},
+		{"", "localhost", ""},
+	} {
+		t.Setenv("PGPASSFILE", tc.variable)
+		testFile(cmp.Or(tc.variable, filepath.Join(home, ".pgpass"))).write(t, "# mine\n"+tc.host+":*:*:watcher:hunter2\n")
+
+		code, _, problem := command(t, "check", "--poll.timeout=30s")
+		isRefused := code == exitFailed
+		if isRefused != (tc.want != "") || !strings.Contains(problem, tc.want) || strings.Contains(problem, "hunter2") {
+			t.Errorf("%+v: exit code %d\n%s", tc, code, problem)
+		}
+		if tc.host != socket && strings.Contains(problem, "socket's folder") {
+			t.Errorf("%+v blames a line that does not exist: %s", tc, problem)
+		}
 	}
 }
 

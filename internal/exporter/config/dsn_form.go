@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,10 +36,6 @@ func malformed(cause string) error { return errors.New("malformed connection str
 
 // rejectAmbiguous rejects a text that pgx would not read as its author meant it.
 func rejectAmbiguous(dsn string) error {
-	if len(dsn) > maxDSN {
-		return fmt.Errorf("the connection string is longer than the limit of %d KiB", maxDSN>>10)
-	}
-
 	if isURL(dsn) {
 		if strings.ContainsAny(dsn[strings.LastIndex(dsn, "@")+1:], "\r\n") {
 			return malformed("want a URL in one line, and nothing after it")

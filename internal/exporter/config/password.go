@@ -1,10 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -46,9 +48,7 @@ func (s Source) applyPassword(p *parsed) error {
 			p.warn(overrides, s.PasswordFile.Origin)
 		}
 	case other == "":
-		if file := driverFile(p.written, "passfile"); file.Path != "" {
-			p.lackPassword(whyNoPassword(file))
-		}
+		p.explainPassfile()
 	}
 
 	if input.Clean(p.config.Password) != p.config.Password {
@@ -56,6 +56,36 @@ func (s Source) applyPassword(p *parsed) error {
 	}
 
 	return nil
+}
+
+// explainPassfile says why pgx has found no password in a file such as .pgpass, if the user expects one there.
+func (p *parsed) explainPassfile() {
+	file := driverFile(p.written, "passfile")
+
+	// Most sockets need no password, so they get no warning.
+	switch isLocal := isSocket(attempts(p.config)[0]); {
+	case isLocal && hasLineFor(p.config.Host, file.Path):
+		p.explainRefusal(cmp.Or(file.Path, "~/.pgpass") + " names the socket's folder as a host: " +
+			"the exporter needs a line with localhost instead")
+	case file.Path == "":
+	case isLocal:
+		p.explainRefusal(whyNoPassword(file))
+	default:
+		p.lackPassword(whyNoPassword(file))
+	}
+}
+
+// hasLineFor reports whether a file such as .pgpass has a line for the host. An empty path means the default file.
+func hasLineFor(host, path string) bool {
+	if home, err := os.UserHomeDir(); err == nil && path == "" {
+		path = filepath.Join(home, ".pgpass")
+	}
+	if !input.CanReread(path) { // a pipe would block
+		return false
+	}
+
+	text, err := input.ReadFile(path, input.MaxFile)
+	return err == nil && strings.Contains("\n"+text, "\n"+host+":")
 }
 
 // whyNoPassword says why pgx has found no password in a file such as .pgpass.
@@ -73,6 +103,11 @@ func whyNoPassword(file File) string {
 // lackPassword warns, and adds the reason to a refused login: the file can change long after the last warning.
 func (p *parsed) lackPassword(reason string) {
 	p.warn("%s", reason)
+	p.explainRefusal(reason)
+}
+
+// explainRefusal adds a reason to the error of a login that lacks its password.
+func (p *parsed) explainRefusal(reason string) {
 	onError := p.config.OnPgError
 	p.config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
 		// PgBouncer has no code of its own for a wrong password, but it never translates its messages.
