@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
+	"sync"
+	"syscall"
 	"testing"
 )
 
@@ -49,10 +52,67 @@ func TestClientTellsAnUnknownSettingFromInvalidYAML(t *testing.T) {
 		"\nsigv4: {region: eu-west-1}":        "line 2: unsupported setting",
 		"http_headers: {X-Scope-OrgID: team}": "http_headers: {NAME: {values: [VALUE]}}",
 		"basic_auth: {":                       "invalid YAML",
+		"bearer_token: a\nbearer_token: b":    "line 2: a key is set twice",
+		"basic_auth:\n  <<: shared":           "line 2: << needs a mapping",
+		"\nbearer_token: !!int abc":           "line 2: a value does not fit its tag",
 	} {
 		file := "--http.config.file=" + string(newTestFile(t, settings))
 		if _, _, problem := command(t, "terms", "--url=http://"+freeAddress(t), file); !strings.Contains(problem, want) {
 			t.Errorf("%s: no %q in %s", settings, want, problem)
 		}
 	}
+}
+
+func TestClientRefusesAFileWithTooManyKeys(t *testing.T) {
+	repeat := func(format string, count int) string {
+		var all strings.Builder
+		for n := range count {
+			fmt.Fprintf(&all, format, n)
+		}
+		return all.String()
+	}
+	headers := func(count int) string { return "http_headers:\n" + repeat("  H%d: {values: [a]}\n", count) }
+	terms := func(file string) string {
+		_, _, problem := command(t, "terms", "--url=http://"+freeAddress(t), "--http.config.file="+file)
+		return problem
+	}
+
+	for name, text := range map[string]string{
+		"equal keys":     repeat("INFO: request %d\n", 1001),
+		"different keys": repeat("request %d: served\n", 1001),
+		"no colons":      "{" + repeat("a%d,", 1001) + "}",
+		"nested keys":    headers(500),
+		"aliases":        "a: &a {" + repeat("a%d,", 40) + "}\n" + repeat("b%d: *a\n", 40),
+	} {
+		for _, file := range []string{string(newTestFile(t, text)), pipeWith(t, text)} {
+			if problem := terms(file); !strings.Contains(problem, "limit of 1000 keys") {
+				t.Errorf("%s in %s: %.200s; want the limit", name, file, problem)
+			}
+		}
+	}
+
+	if problem := terms(pipeWith(t, headers(499))); !strings.Contains(problem, syscall.ECONNREFUSED.Error()) {
+		t.Errorf("a file within the limit is not used: %s", problem)
+	}
+}
+
+// pipeWith returns the path of a pipe that has the text, as a shell does for <(…).
+func pipeWith(t *testing.T, text string) string {
+	t.Helper()
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		_, _ = writer.WriteString(text) // fails only if nobody has read it
+		_ = writer.Close()
+	})
+	t.Cleanup(func() {
+		_ = reader.Close()
+		writing.Wait()
+	})
+
+	return fmt.Sprint("/dev/fd/", reader.Fd())
 }

@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
@@ -82,4 +84,33 @@ targets:
 		`leader_lock_held{.*,election="eu",lock="jobs/mail",target="a",zone="z"} 0`,
 		`leader_lock_held{.*,election="billing",lock="background-leader",target="b",zone=""} 0`,
 	})
+}
+
+func TestValidYAMLAsWebConfigurationIsRefusedWithItsLineAndCause(t *testing.T) {
+	t.Setenv("LEADER_EXPORTER_DSN", "host=db.invalid")
+	for text, want := range map[string]string{
+		"\ntls_config: {key: S3CRET}":                    "line 2: unknown key, or wrong indentation: want a key such as",
+		"tls_server_config:\n  certfile: S3CRET":         "line 2: unknown key, or wrong indentation\n",
+		"tls_server_config:\n  cipher_suites: S3CRET":    "line 2: a value of the wrong type: want a list",
+		"http_server_config: {http2: S3CRET}":            "line 1: a value of the wrong type: want true or false",
+		"rate_limit: {burst: S3CRET}":                    "line 1: a value of the wrong type: want a whole number",
+		"rate_limit: {interval: S3CRET}":                 "line 1: a value of the wrong type: want a duration",
+		"basic_auth_users:\n  prom: {{ S3CRET }}":        "line 2: a value of the wrong type: want a single value",
+		"basic_auth_users:\n- prom: S3CRET":              "line 2: a value of the wrong type, or wrong indentation",
+		"basic_auth_users:\n  a: S3CRET\n  a: S3CRET":    "line 3: a key is set twice",
+		"rate_limit: {}\nrate_limit: {}":                 "line 2: a key is set twice",
+		"basic_auth_users:\n  <<: [S3CRET]":              "line 2: << needs a mapping",
+		"basic_auth_users:\n  prom: !!binary S3CRET!":    "line 2: a value does not fit its tag",
+		"tls_server_config: {cert_file: a.yaml, key: a}": syscall.ENOENT.Error(),
+	} {
+		code, _, problem := command(t, "--config.check", "--web.config.file="+string(newTestFile(t, text)))
+		if code != exitFailed || !strings.Contains(problem, want) || strings.Contains(problem, "S3CRET") {
+			t.Errorf("%q: exit code %d: %s; want %s", text, code, problem, want)
+		}
+	}
+
+	_, _, problem := command(t, "--config.check", "--web.config.file="+filepath.Join(t.TempDir(), "web.yaml"))
+	if !strings.Contains(problem, syscall.ENOENT.Error()) {
+		t.Errorf("a missing file is refused with %s", problem)
+	}
 }

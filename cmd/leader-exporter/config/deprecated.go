@@ -79,5 +79,5 @@ func (s Source) ConnConfig() (*pgx.ConnConfig, error) {
 	}.ConnConfig()
 }
 
-// WithoutValues removes everything but the line number from a YAML error. It returns other errors unchanged.
+// WithoutValues replaces a YAML error by its line and its kind. It returns other errors unchanged.
 func WithoutValues(err error) error { return config.RedactYAMLError(err) }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"strings"
@@ -11,25 +12,63 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
-// CheckPrometheusFile checks a YAML file before a library of Prometheus reads it: its syntax, its limits, and the files
-// that it names. It leaves the keys, pipes and missing files to the library. The exporter checks the file of
-// --web.config.file only when it starts, although the library reads it again later.
-func CheckPrometheusFile(path string) error {
-	if !input.CanReread(path) {
-		return nil
-	}
+// maxClientKeys limits the file of an HTTP client, because yaml.v3 compares each key with all others. A file with all
+// settings has fewer than 100.
+const maxClientKeys = 1000
 
+// PrometheusFile is a YAML file that a library of Prometheus decodes.
+type PrometheusFile struct {
+	Text string
+	root *yaml.Node // nil if the file is empty, or was not read
+}
+
+// ReadWebFile checks the file of --web.config.file before the library reads it: its syntax, its limits, and the files
+// that it names. It leaves the keys, pipes and missing files to the library. The exporter checks the file only when it
+// starts, although the library reads it again later.
+func ReadWebFile(path string) (PrometheusFile, error) {
+	if !input.CanReread(path) {
+		return PrometheusFile{}, nil
+	}
+	return readPrometheusFile(path, maxValues)
+}
+
+// ReadClientFile reads the file of an HTTP client, which can be a pipe, and checks it as [ReadWebFile] does.
+func ReadClientFile(path string) (PrometheusFile, error) {
+	return readPrometheusFile(path, maxClientKeys)
+}
+
+func readPrometheusFile(path string, maxKeys int) (PrometheusFile, error) {
 	text, err := input.ReadFile(path, input.MaxFile)
 	if err != nil {
-		return errors.Unwrap(err) // the caller names the file
+		return PrometheusFile{}, errors.Unwrap(err) // the caller names the file
 	}
 
 	documents, err := parseYAML(text)
 	if len(documents) == 0 { // the libraries read only the first one
-		return err
+		return PrometheusFile{Text: text}, err
+	}
+	root := documents[0]
+
+	var size expansion
+	if err := size.add(root, 0); err != nil {
+		return PrometheusFile{}, err
+	}
+	if size.keys > maxKeys {
+		return PrometheusFile{}, fmt.Errorf("the file exceeds the limit of %d keys: is it the right file?", maxKeys)
 	}
 
-	return checkNamedFiles(documents[0], "", filepath.Dir(path))
+	return PrometheusFile{text, root}, checkNamedFiles(root, "", filepath.Dir(path))
+}
+
+// Explain returns the library's error about the file with its line, and without a value.
+func (f PrometheusFile) Explain(err error) error {
+	lacksLine := strings.HasPrefix(err.Error(), "yaml: ") && !strings.Contains(err.Error(), "unmarshal errors:")
+	if lacksLine && f.root != nil {
+		if line := lineOfUndecodable(f.root); line != 0 {
+			return fmt.Errorf("line %d: %w", line, RedactYAMLError(err))
+		}
+	}
+	return RedactYAMLError(err)
 }
 
 // checkNamedFiles checks the files that the value of a key names. Their paths are relative to the folder.

@@ -4,9 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 )
@@ -24,8 +22,18 @@ const (
 	maxSeparators = maxValues / 2
 )
 
+// A large file is refused for its start if that has far more entries at the top level than any configuration has keys.
+const (
+	startBytes = 256 << 10
+	maxEntries = 100
+)
+
 // parseYAML returns the documents that are not empty, but no more than two.
 func parseYAML(text string) (documents []*yaml.Node, err error) {
+	if len(text) > startBytes && countEntries(text[:startBytes]) > maxEntries {
+		return nil, fmt.Errorf("the file has more than %d entries at its top level: is it the right file?", maxEntries)
+	}
+
 	count := 0
 	for _, separator := range separators {
 		count += strings.Count(text, string(separator))
@@ -53,16 +61,38 @@ func parseYAML(text string) (documents []*yaml.Node, err error) {
 	return documents, nil
 }
 
+// countEntries counts the keys or elements at the top level of the start of a file, except for the keys that hold
+// anchors. That is far cheaper than parsing all of a log. It returns 0 if the start is no YAML by itself.
+func countEntries(start string) (count int) {
+	var document yaml.Node
+	lines := start[:strings.LastIndex(start, "\n")+1]
+	if err := yaml.Unmarshal([]byte(lines), &document); err != nil || len(document.Content) == 0 {
+		return 0
+	}
+
+	root := document.Content[0]
+	for i, n := range root.Content {
+		if root.Kind == yaml.SequenceNode || i%2 == 0 && !strings.HasPrefix(resolve(n).Value, "x-") {
+			count++
+		}
+	}
+
+	return count
+}
+
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
 
 // expansion is the size of a document with the values of its aliases.
-type expansion struct{ values, bytes int }
+type expansion struct{ values, keys, bytes int }
 
 // add counts a node and all below it. It returns an error at the first limit.
 func (e *expansion) add(n *yaml.Node, depth int) error {
 	n = resolve(n)
 	e.values++
 	e.bytes += len(n.Value)
+	if n.Kind == yaml.MappingNode {
+		e.keys += len(n.Content) / 2
+	}
 
 	switch {
 	case depth > maxDepth:
@@ -79,63 +109,4 @@ func (e *expansion) add(n *yaml.Node, depth int) error {
 	}
 
 	return nil
-}
-
-// explainYAMLError names the cause of a syntax error without quoting the text.
-func explainYAMLError(err error, text string) error {
-	var near, number int
-	_, _ = fmt.Sscanf(err.Error(), "yaml: line %d:", &near) // the mistake is in this line or after it
-
-	for line := range strings.Lines(text) {
-		number++
-		rest := strings.TrimLeft(line, " -")
-		switch {
-		case !utf8.ValidString(line):
-			return fmt.Errorf("line %d: invalid YAML: save the file as UTF-8", number)
-		case strings.HasPrefix(line, "```"):
-			return fmt.Errorf("line %d: invalid YAML: remove the ``` of Markdown", number)
-		case strings.HasPrefix(rest, "\u00a0"), strings.Contains(rest, ":\u00a0"):
-			return fmt.Errorf("line %d: invalid YAML: replace the no-break space with a space", number)
-		case number < near:
-		case strings.HasPrefix(rest, "\t") && tabError.MatchString(err.Error()):
-			return fmt.Errorf("line %d: invalid YAML: the line is indented with a tab: use spaces", number)
-		}
-	}
-
-	for _, cause := range []struct{ phrases, text string }{
-		{"exceeded max depth", fmt.Sprintf("nested deeper than the limit of %d levels", maxDepth)},
-		{"unknown anchor|alphabetic or numeric", "an alias has no anchor: quote a value that starts with * or &"},
-		{"escape|hexdecimal", `put a value with a \ in single quotes`},
-		{"unexpected end of stream", "a closing quote is missing"},
-		{"expected ','|node content", "a bracket is not closed, or a value in brackets needs quotes, as ${NAME} does"},
-		{"cannot start any token", "quote a value that starts with a special character"},
-		{"control characters", "the file contains a control character"},
-		{"expected ':'", "want a colon and a space after the key"},
-		{"not allowed in this context|expected key|expected '-'", "check the indentation, and quote values with colons"},
-	} {
-		if regexp.MustCompile(cause.phrases).MatchString(err.Error()) {
-			return fmt.Errorf("%w: %s", RedactYAMLError(err), cause.text)
-		}
-	}
-
-	return RedactYAMLError(err)
-}
-
-// tabError matches the errors that a tab can cause.
-var tabError = regexp.MustCompile("tab character|cannot start any token")
-
-// yamlError matches the start of errors from the YAML library, up to the line number.
-var yamlError = regexp.MustCompile(`yaml: (?:unmarshal errors:\s+)?(line \d+)?`)
-
-// RedactYAMLError removes everything but the line number from a YAML error, because the rest can contain a secret. It
-// returns other errors unchanged.
-func RedactYAMLError(err error) error {
-	switch match := yamlError.FindStringSubmatch(err.Error()); {
-	case match == nil:
-		return err
-	case match[1] == "":
-		return errors.New("invalid YAML")
-	default:
-		return errors.New(match[1] + ": invalid YAML")
-	}
 }

@@ -66,6 +66,47 @@ func TestTabIsReportedWithItsLine(t *testing.T) {
 	}
 }
 
+func TestValidYAMLThatTheLibraryRefusesIsNotCalledInvalid(t *testing.T) {
+	for text, want := range map[string]string{
+		"%YAML 1.2\n---\ntargets: []":                             "line 1: only YAML 1.1",
+		"targets:\n- name: \"\\ud83d\\ude00\"":                    "line 2: write the character itself",
+		"targets: []\n\t# S3CRET\n":                               "line 2: remove the tab",
+		strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000): "line 1: nested deeper",
+	} {
+		_, err := config.Load(write(t, text))
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "invalid YAML") {
+			t.Errorf("%.80q: %v; want %s", text, err, want)
+		}
+	}
+}
+
+func TestLargeFileIsRefusedForItsStartOnlyIfThatIsNoConfiguration(t *testing.T) {
+	lines := func(format string) string {
+		var text strings.Builder
+		for n := 0; text.Len() < 300<<10; n++ {
+			fmt.Fprintf(&text, format+" # %s\n", n, strings.Repeat("x", 500))
+		}
+		return text.String()
+	}
+
+	// The end is no YAML, so an error that names the entries has not read it.
+	for _, log := range []string{lines("INFO: request %d"), lines("request %d: served"), lines("- served %d")} {
+		if _, err := config.Load(write(t, log+"}")); err == nil || !strings.Contains(err.Error(), "more than 100 entries") {
+			t.Errorf("%.30q: %.200v; want the limit of entries", log, err)
+		}
+	}
+
+	for _, text := range []string{
+		"targets:\n" + lines("- {name: t%d, dsn: host=h}"),
+		"{\"targets\": [\n" + lines("{name: t%d, dsn: host=h},") + "]}",
+		lines("x-%d: {}") + "targets: [{name: a, dsn: host=h}]",
+	} {
+		if _, err := config.Load(write(t, text)); err != nil {
+			t.Errorf("%.30q: %.200v", text, err)
+		}
+	}
+}
+
 func TestBadFileIsRefusedWithItsCause(t *testing.T) {
 	t.Setenv("LATIN", "gr\xfcn")
 	t.Setenv("LONG", strings.Repeat("x", 1<<20))
