@@ -16,7 +16,7 @@ import * as rxjs from 'rxjs';
 import type { LeaderDatasource } from '../src/datasource';
 import type { plugin as Plugin } from '../src/module';
 import * as dashboard from './dashboard';
-import { isLiveConnected, setServices, settings } from './services';
+import { isLiveConnected, setDataSource, setServices, settings } from './services';
 
 export type Editor = 'query' | 'annotation' | 'variable' | 'config';
 /** Model is the value of an editor. The variables of some data sources have a string. */
@@ -60,10 +60,11 @@ async function loadPlugin() {
 }
 
 async function start(): Promise<Host> {
+  setServices();
   const plugin = await loadPlugin();
   const datasource = new plugin.DataSourceClass(settings);
   const source = datasource as unknown as data.DataSourceApi;
-  setServices(source);
+  setDataSource(source);
   const variableSupport = datasource.variables as data.CustomVariableSupport<LeaderDatasource>;
   const editors = {
     query: plugin.components.QueryEditor,

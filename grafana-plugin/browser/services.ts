@@ -33,8 +33,12 @@ function replace(text = '', scoped?: data.ScopedVars, format?: VariableCustomFor
   return scene ? sceneGraph.interpolate(scene.valueOf(), text, scoped, format) : text;
 }
 
-// features/live/centrifuge/LiveDataStream.ts. The Go test sends the channel's frames as server-sent events.
+let subscriptions = 0;
+
+// features/live/centrifuge/LiveDataStream.ts, except that each subscription starts with an empty buffer. The Go test
+// sends the channel's frames as server-sent events.
 function getDataStream({ addr, frame, buffer }: runtime.LiveDataStreamOptions): rx.Observable<Response> {
+  const key = `xstr/${subscriptions++}`;
   const rows = data.StreamingDataFrame.empty(buffer);
   const updates = new rx.Observable<data.DataFrameJSON>((subscriber) => {
     const events = new EventSource(`/live/${addr.path}`);
@@ -45,7 +49,7 @@ function getDataStream({ addr, frame, buffer }: runtime.LiveDataStreamOptions): 
     rx.map((message) => {
       rows.push(message);
       const copy = data.StreamingDataFrame.deserialize(rows.serialize());
-      return { key: addr.path, state: data.LoadingState.Streaming, data: [copy] };
+      return { key, state: data.LoadingState.Streaming, data: [copy] };
     })
   );
 }
@@ -81,7 +85,7 @@ function runRequest(source: Source, request: Request, query = (r: Request) => so
 }
 
 /** setServices does what app.ts does at Grafana's start, with the parts that the plugin and scenes use. */
-export function setServices(source: Source) {
+export function setServices() {
   // Grafana 12 adds methods to arrays, which its own packages call.
   (data as { patchArrayVectorProrotypeMethods?: () => void }).patchArrayVectorProrotypeMethods?.();
 
@@ -92,8 +96,10 @@ export function setServices(source: Source) {
   runtime.setRunRequest(runRequest);
   const live = { getConnectionState: () => isLiveConnected.asObservable(), getDataStream };
   runtime.setGrafanaLiveSrv(live as runtime.GrafanaLiveSrv);
+}
 
-  // features/plugins/datasource_srv.ts
+// features/plugins/datasource_srv.ts
+export function setDataSource(source: Source) {
   const get = (ref?: { uid?: string }) => Promise.resolve(ref?.uid === mixed.uid ? mix(source) : source);
   runtime.setDataSourceSrv({ get, getInstanceSettings: () => settings } as unknown as runtime.DataSourceSrv);
 }

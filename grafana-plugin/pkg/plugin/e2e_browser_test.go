@@ -88,6 +88,9 @@ func (g grafana) resource(r *http.Request) (any, error) {
 		return nil, err
 	}
 	packet, err := stream.Recv()
+	if err == nil && packet.GetCode() != http.StatusOK {
+		return nil, fmt.Errorf("status %d: %s", packet.GetCode(), packet.GetBody())
+	}
 	return json.RawMessage(packet.GetBody()), err
 }
 
