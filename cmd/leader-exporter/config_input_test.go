@@ -114,3 +114,14 @@ func TestValidYAMLAsWebConfigurationIsRefusedWithItsLineAndCause(t *testing.T) {
 		t.Errorf("a missing file is refused with %s", problem)
 	}
 }
+
+func TestPipeAsWebConfigurationGetsAWarning(t *testing.T) {
+	t.Setenv("LEADER_EXPORTER_DSN", "host=db.invalid")
+	const text = "http_server_config: {http2: false}"
+	for file, want := range map[string]bool{pipeWith(t, text): true, string(newTestFile(t, text)): false} {
+		code, _, warnings := command(t, "--config.check", "--web.config.file="+file)
+		if code != exitOK || strings.Contains(warnings, "is a pipe") != want {
+			t.Errorf("%s: exit code %d: %s; want a warning: %v", file, code, warnings, want)
+		}
+	}
+}
