@@ -51,7 +51,7 @@ func rejectAmbiguous(dsn string) error {
 	case strings.HasPrefix(dsn, "#"):
 		return malformed("remove the comment")
 	case prefixedURL.MatchString(dsn):
-		return malformed("remove the text before postgres://")
+		return malformed("remove the text before postgres://, and any quotes around the URL")
 	case strings.ContainsAny(beforeValue, "/@?:"):
 		return malformed("the scheme is missing or wrong: want postgres://… or host=… dbname=…")
 	}

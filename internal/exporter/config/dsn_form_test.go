@@ -102,7 +102,8 @@ func TestAmbiguousConnectionStringIsRefusedWithItsCause(t *testing.T) {
 	for dsn, want := range map[string]string{
 		"u:S3CRET@127.0.0.1:5433/app?schema=public":   "the scheme is missing",
 		`"postgres://u:S3CRET@h.invalid/a?b=c`:        "remove the quotes",
-		`export URL="postgres://u:S3CRET@h/app"`:      "remove the text before",
+		`export URL="postgres://u:S3CRET@h/app"`:      "before postgres://, and any quotes",
+		"postgres://u:S3CRET@h/app?options=-c a=b":    "a space (%20) or = (%3D)",
 		"psql 'postgres://u:S3CRET@h/app'":            "remove the text before",
 		"postgres://u:S3CRET@h/app\nstaging":          "in one line",
 		"# staging\npostgres://u:S3CRET@h/app":        "remove the comment",

@@ -42,7 +42,7 @@ func (p *parsed) warnOfOtherForm(dsn string) {
 		p.warn("the connection string is read as one value, because %s", listWithSemicolons)
 	}
 	if plusForSpace.MatchString(p.config.RuntimeParams["options"]) {
-		p.warn("the server reads a + in options as a plus, and can refuse the login: write a space, or %%20 in a URL")
+		p.warn("the server reads a + in options as a plus, and can refuse the login: write %%20 in a URL, or else a space")
 	}
 }
 

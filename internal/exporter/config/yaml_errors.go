@@ -18,6 +18,11 @@ func explainYAMLError(err error, text string) error {
 	_, _ = fmt.Sscanf(err.Error(), "yaml: line %d:", &near) // the mistake is in this line or after it
 
 	// The library refuses these although they are valid YAML.
+	if before, _, found := strings.Cut(text, `\/`); found && strings.Contains(err.Error(), "unknown escape") {
+		if line := strings.Count(before, "\n") + 1; line == max(near, 1) {
+			return fmt.Errorf(`line %d: write / instead of \/`, line)
+		}
+	}
 	for _, cause := range []struct{ phrase, text string }{
 		{"exceeded max depth", fmt.Sprintf("nested deeper than the limit of %d levels", maxDepth)},
 		{"incompatible YAML document", "only YAML 1.1 can be declared: remove the line with %YAML"},

@@ -68,6 +68,8 @@ func TestTabIsReportedWithItsLine(t *testing.T) {
 
 func TestValidYAMLThatTheLibraryRefusesIsNotCalledInvalid(t *testing.T) {
 	for text, want := range map[string]string{
+		`{"targets": [{"dsn": "host=\/tmp"}]}`:                    `line 1: write / instead of \/`,
+		"{\n\"targets\": [\n{\"dsn\": \"host=\\/tmp\"}]}":         `line 3: write / instead of \/`,
 		"%YAML 1.2\n---\ntargets: []":                             "line 1: only YAML 1.1",
 		"targets:\n- name: \"\\ud83d\\ude00\"":                    "line 2: write the character itself",
 		"targets: []\n\t# S3CRET\n":                               "line 2: remove the tab",
