@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
@@ -83,7 +82,7 @@ var (
 // other errors unchanged.
 func RedactYAMLError(err error) error {
 	match := yamlError.FindStringSubmatch(err.Error())
-	if _, isFile := errors.AsType[*fs.PathError](err); match == nil || isFile {
+	if match == nil {
 		return err
 	}
 	line, cause := match[1], match[2]
