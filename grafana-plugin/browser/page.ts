@@ -1,5 +1,6 @@
 // Opens host.tsx in Chromium, for the tests of one file. TestBuiltPluginWorksInABrowser in pkg/plugin runs the tests,
-// and serves the plugin and its backend at BACKEND_URL. Its exporter sees the terms of a and b, and a job in each state.
+// and serves the plugin and its backend at BACKEND_URL. Its exporter sees the terms of a and b, and a job in each
+// state.
 //
 // GRAFANA_PACKAGES can name a folder whose node_modules has other versions of Grafana's packages and of React.
 import { build } from 'esbuild';
