@@ -1,7 +1,9 @@
 package schedule_test
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -20,7 +22,10 @@ import (
 func TestJobThatCommitsRunsOnce(t *testing.T) {
 	t.Parallel()
 	for want, end := range map[string]func(context.Context, pgx.Tx) error{
-		"": func(ctx context.Context, tx pgx.Tx) error { return tx.Commit(ctx) },
+		"": func(ctx context.Context, tx pgx.Tx) error {
+			defer tx.Rollback(ctx)
+			return tx.Commit(ctx)
+		},
 		"has ended the transaction": func(ctx context.Context, tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, "BEGIN; SELECT 1; COMMIT")
 			return err
@@ -40,6 +45,39 @@ func TestJobThatCommitsRunsOnce(t *testing.T) {
 			len(r.logs.With(want)) < len(failures) {
 			t.Errorf("want failures with %q, got %q", want, failures)
 		}
+	}
+}
+
+// S1: A job that rolls back and returns nil fails with that cause. No other job is told of a rollback.
+func TestJobThatRollsBackIsToldSo(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		rollsBack bool
+		returned  error
+		isTold    bool
+	}{
+		"nil after a rollback":             {true, nil, true},
+		"an error after a rollback":        {true, errors.New("no invoice"), false},
+		"the error of another transaction": {false, pgx.ErrTxClosed, false},
+	} {
+		db := database(t)
+		r := newReplica(t, db.Pool(t), "", "@every 100ms").run(t, func(ctx context.Context, tx pgx.Tx, due time.Time) error {
+			if test.rollsBack {
+				defer tx.Rollback(ctx)
+			}
+			return cmp.Or(insertRun(ctx, tx, due), test.returned)
+		})
+
+		cause := cmp.Or(test.returned, pgx.ErrTxClosed).Error()
+		pgtest.Eventually(t, time.Minute, name, func() (bool, string) {
+			return len(r.logs.With(cause)) > 0, fmt.Sprint(r.logs.With(""))
+		})
+		r.stop()
+
+		if isTold := len(r.logs.With("remove its Rollback")) > 0; isTold != test.isTold {
+			t.Errorf("%s: told of a rollback: %v, want %v: %q", name, isTold, test.isTold, r.logs.With(""))
+		}
+		await(t, db, "SELECT count(*) = 0 FROM runs")
 	}
 }
 
