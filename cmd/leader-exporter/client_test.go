@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -43,6 +46,46 @@ func TestTermsTakesTheHTTPClientSettingsOfPrometheus(t *testing.T) {
 		code, _, problem := command(t, "terms", "--url="+server.URL, "--http.config.file="+string(newTestFile(t, settings)))
 		if code != exitFailed || strings.Contains(problem, "hunter2") {
 			t.Errorf("%s: exit code %d: %s", settings, code, problem)
+		}
+	}
+}
+
+// Go reads the proxy's variables once, so each command needs its own process.
+func TestFailedRequestNamesItsProxy(t *testing.T) {
+	t.Parallel()
+	refuse := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
+	company, own := serveHandler(t, refuse), serveHandler(t, refuse)
+	loginForm := serveHandler(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") })
+	local := "http://" + freeAddress(t)
+	remote := strings.Replace(local, "127.0.0.1", "0.0.0.0", 1) // is this machine too, but gets a proxy
+
+	const fromEnvironment = "; the environment sets the proxy %s for this host: see NO_PROXY\n$"
+	for _, test := range []struct{ address, proxy, direct, settings, want string }{
+		{address: remote, proxy: company, want: "403.*" + fmt.Sprintf(fromEnvironment, company)},
+		{address: strings.Replace(remote, "http", "https", 1), proxy: company, want: fmt.Sprintf(fromEnvironment, company)},
+		{address: remote, proxy: loginForm, want: fmt.Sprintf(fromEnvironment, loginForm)},
+		{address: remote, proxy: company, settings: "{}", want: fmt.Sprintf(fromEnvironment, company)},
+		{
+			address: remote, proxy: company, settings: "proxy_url: http://me:s3cret@" + own,
+			want: "403.*; proxy_url sets the proxy " + own + " for this host\n$",
+		},
+		{address: remote, proxy: freeAddress(t) + "/s3cret@" + company, want: "^[^;]*percent-encode"},
+		{address: local, proxy: company},
+		{address: remote, proxy: company, direct: "0.0.0.0"},
+		{address: remote, proxy: company, settings: "proxy_from_environment: false"},
+	} {
+		want := regexp.MustCompile(cmp.Or(test.want, syscall.ECONNREFUSED.Error()+"\n$"))
+		for _, line := range []string{"terms --url=", "doctor --prometheus.url="} {
+			cmd := exec.CommandContext(t.Context(), "leader-exporter", strings.Fields(line+test.address)...)
+			if test.settings != "" {
+				cmd.Args = append(cmd.Args, "--http.config.file="+string(newTestFile(t, test.settings)))
+			}
+			proxy := "http://me:s3cret@" + test.proxy
+			cmd.Env = append(os.Environ(), "HTTP_PROXY="+proxy, "HTTPS_PROXY="+proxy, "NO_PROXY="+test.direct, "no_proxy=")
+
+			if out, _ := cmd.CombinedOutput(); !want.Match(out) || strings.Contains(string(out), "s3cret") {
+				t.Errorf("%s with %+v: %s", line, test, out)
+			}
 		}
 	}
 }
