@@ -257,6 +257,26 @@ func testGrantShowsDetails(t *testing.T, grant string) {
 	await(t, w, "visible with the grant", func(s lockwatch.Snapshot) bool { return isHeld(s) && holderOf(s).Visible })
 }
 
+// The grant alone shows nothing to a role with NOINHERIT. The warning's hint helps without a restart.
+func TestRoleThatInheritsNothingIsToldWhatHelps(t *testing.T) {
+	db := pgtest.Database(t)
+	admin := db.Connect(t)
+	role := db.Name + "_plain"
+	exec(t, admin, "CREATE ROLE "+role+" LOGIN NOINHERIT IN ROLE pg_read_all_stats")
+	t.Cleanup(func() { _, _ = admin.Exec(context.Background(), "DROP ROLE "+role) })
+	exec(t, connectAs(t, db.DSN, "&application_name=replica-a"), takeLock)
+
+	w, log := watch(t, strings.Replace(db.DSN, "postgres@", role+"@", 1))
+	await(t, w, "hidden, with the hint", func(s lockwatch.Snapshot) bool {
+		return isHeld(s) && !holderOf(s).Visible && strings.Contains(log.String(), "INHERIT, and revoke and grant it again")
+	})
+
+	exec(t, admin, "ALTER ROLE "+role+" INHERIT")
+	exec(t, admin, "REVOKE pg_read_all_stats FROM "+role)
+	exec(t, admin, "GRANT pg_read_all_stats TO "+role)
+	await(t, w, "visible", func(s lockwatch.Snapshot) bool { return isHeld(s) && holderOf(s).Visible })
+}
+
 func TestSessionHasTheNameOfTheExporter(t *testing.T) {
 	db := pgtest.Database(t)
 	w, _ := watch(t, db.DSN)

@@ -3,8 +3,9 @@ package status
 import "github.com/plexsphere/leader-exporter/lockwatch"
 
 // GrantStats is the advice for a role that cannot see other roles' sessions. From PostgreSQL 16 on, the administrator
-// of some managed servers may grant only pg_monitor.
-const GrantStats = "grant pg_read_all_stats to the exporter's role, or pg_monitor if a managed server refuses that"
+// of some managed servers may grant only pg_monitor, and a grant keeps the NOINHERIT that its role had at that time.
+const GrantStats = "grant pg_read_all_stats to the exporter's role, or pg_monitor if a managed server refuses that " +
+	"(if the role has it already, run ALTER ROLE … INHERIT, and revoke and grant it again)"
 
 // WhyUnverified says that the holder is unverified, and how to change that. It is empty for any other holder.
 func (l Lock) WhyUnverified() string {
