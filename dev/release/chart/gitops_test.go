@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -49,6 +50,16 @@ func TestKustomizeGivesEachObjectANamespace(t *testing.T) {
 		if m := metadata(object); m.GetNamespace() != "monitoring" {
 			t.Errorf("%T %s has the namespace %q", object, m.GetName(), m.GetNamespace())
 		}
+	}
+}
+
+// The operator's definitions add an action to a relabeling that has none, and Argo CD would report that as a change.
+func TestRelabelingsNameTheirAction(t *testing.T) {
+	t.Parallel()
+	monitor := find[*monitoring.PodMonitor](t, decode(t, read(t, manifests+"replicas.podmonitor.yaml")))
+	steps := monitor.Spec.PodMetricsEndpoints[0].RelabelConfigs
+	if len(steps) == 0 || slices.ContainsFunc(steps, func(s monitoring.RelabelConfig) bool { return s.Action == "" }) {
+		t.Errorf("the PodMonitor has the relabelings %+v, want an action in each", steps)
 	}
 }
 
