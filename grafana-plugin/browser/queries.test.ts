@@ -1,7 +1,7 @@
 // Runs the built plugin's queries wherever Grafana does: in a panel, under "Mixed", in Explore and as annotations.
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { annotation, done, host, panel, row, shown } from './page';
+import { annotation, done, host, page, panel, row, shown } from './page';
 
 const including = (...items: unknown[]): unknown => expect.arrayContaining(items);
 const current = { rows: [row({ leader: 'b' })] };
@@ -45,6 +45,17 @@ describe.each([...Object.keys(results), 'events'])('a hidden query of the type %
   });
 });
 
+// A row keeps the type of its previous data source, here Loki.
+it.each([false, true])("shows a query's error beside the result of another (Live: %s)", async (live) => {
+  const errors = [expect.stringContaining('query type "range"') as unknown];
+  const result = async () => {
+    await open({ queryType: 'range' }, { refId: 'B', queryType: 'current', live });
+    await expect.poll(shown).toMatchObject({ state: 'Error' });
+    return shown();
+  };
+  await expect.poll(result).toMatchObject({ errors, ...current });
+});
+
 describe('live updates', () => {
   it.each([
     [{ queryType: 'current', live: true }, current],
@@ -53,6 +64,12 @@ describe('live updates', () => {
     await open({ ...query, hide: true }, { ...query, refId: 'B' });
     // Only the answer to the query names its request.
     await expect.poll(shown).toMatchObject({ state: 'Streaming', executed: undefined, ...result });
+  });
+
+  it('are requested only for the query that wants them', async () => {
+    const sent = page.waitForRequest(/\/api\/ds\/query/);
+    await open({ queryType: 'current' }, { refId: 'B', queryType: 'current', live: true });
+    expect((await sent).postDataJSON()).toMatchObject({ queries: [{ live: false }, { refId: 'B', live: true }] });
   });
 
   it.each([false, true])('show events in Explore (Live: %s)', async (isLive) => {
@@ -81,6 +98,7 @@ describe('handovers', () => {
     const essence = ({ title, tags, isRegion }: Record<string, unknown>) => ({ title, tags, isRegion });
     const wanted = (await annotation({})).map(essence);
     expect(wanted).toContainEqual(row({ tags: including('handover', 'prod-eu'), isRegion: true }));
+    expect(wanted).toContainEqual(row({ title: 'a got the lock', isRegion: false }));
     expect((await panel({ queryType: 'annotations' })).marks.map(essence)).toEqual(wanted);
   });
 

@@ -2,6 +2,7 @@
 // Grafana's folder public/app that the code follows.
 import * as data from '@grafana/data';
 import * as runtime from '@grafana/runtime';
+import { version } from '@grafana/runtime/package.json';
 import { sceneGraph, type SceneObject, type VariableCustomFormatterFn } from '@grafana/scenes';
 import * as rx from 'rxjs';
 
@@ -88,6 +89,9 @@ function runRequest(source: Source, request: Request, query = (r: Request) => so
 export function setServices() {
   // Grafana 12 adds methods to arrays, which its own packages call.
   (data as { patchArrayVectorProrotypeMethods?: () => void }).patchArrayVectorProrotypeMethods?.();
+
+  // The server sends its version in pkg/api/frontendsettings.go. It decides how scenes passes a dashboard to a query.
+  runtime.config.buildInfo.version = version;
 
   const backend = { fetch: (request: runtime.BackendSrvRequest) => rx.defer(() => send(request)) };
   runtime.setBackendSrv(backend as unknown as runtime.BackendSrv);

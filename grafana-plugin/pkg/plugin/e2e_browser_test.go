@@ -25,8 +25,9 @@ func TestBuiltPluginWorksInABrowser(t *testing.T) {
 		t.Fatalf("%v; make plugin-package builds it", err)
 	}
 	database := databaseWithJobs(t)
-	p := startExporter(t, "", "127.0.0.1:0", writeConfig(t, database, "none"))
 	_, release := lead(t, database, "shop/a")
+	awaitLead(t, database) // no poll may come before this term, so that its mark is no region
+	p := startExporter(t, "", "127.0.0.1:0", writeConfig(t, database, "none"))
 	awaitBar(t, p, "a")
 	release()
 	lead(t, database, "shop/b")
@@ -52,8 +53,8 @@ func TestBuiltPluginWorksInABrowser(t *testing.T) {
 }
 
 // grafana passes requests of Grafana's HTTP API to the plugin's backend. It follows Grafana's pkg/api/datasources.go
-// for health and resources, pkg/services/query/query.go for queries, and pkg/services/live/runstream/manager.go for
-// streams.
+// for health and resources, pkg/api/ds_query.go and pkg/services/query/query.go for queries, and
+// pkg/services/live/runstream/manager.go for streams.
 type grafana struct {
 	t        *testing.T
 	services map[string]any
@@ -68,8 +69,21 @@ func (g grafana) handle(respond func(*http.Request) (any, error)) http.HandlerFu
 			http.Error(w, "{}", http.StatusInternalServerError)
 			return
 		}
+		w.WriteHeader(statusOf(body))
 		_ = json.NewEncoder(w).Encode(body) // the browser may have gone
 	}
+}
+
+// statusOf returns 400 if any query of a request has failed. The body still has the results of the others.
+func statusOf(body any) int {
+	if results, ok := body.(*backend.QueryDataResponse); ok {
+		for _, result := range results.Responses {
+			if result.Error != nil {
+				return http.StatusBadRequest
+			}
+		}
+	}
+	return http.StatusOK
 }
 
 func (g grafana) health(r *http.Request) (any, error) {

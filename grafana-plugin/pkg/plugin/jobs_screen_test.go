@@ -90,11 +90,7 @@ func TestDashboardShowsAHungJobInRed(t *testing.T) {
 		UPDATE plexsphere_schedule SET next_due = now() - interval '3 days';
 		UPDATE plexsphere_schedule_attempts SET due = now() - interval '3 days', began = now() - interval '3 days'`)
 	lead(t, database, "shop/a") // in the term of that attempt
-	eventually(t, func() (bool, any) {
-		out, err := psql(database, "SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database "+
-			"WHERE locktype = 'advisory' AND datname = current_database()")
-		return err == nil && out == "2\n", out
-	})
+	awaitLead(t, database)
 	p := startExporter(t, dsn(database), "127.0.0.1:0")
 	refresh, d := openDashboard(t, p.url, database), instance(t, backend.DataSourceInstanceSettings{URL: p.url})
 	eventually(t, func() (bool, any) {

@@ -141,6 +141,16 @@ func lead(t *testing.T, database, name string) (isSilent *atomic.Bool, release f
 	return isSilent, release
 }
 
+// awaitLead waits until the session of lead has both locks.
+func awaitLead(t *testing.T, database string) {
+	t.Helper()
+	eventually(t, func() (bool, any) {
+		out, err := psql(database, "SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database "+
+			"WHERE locktype = 'advisory' AND datname = current_database()")
+		return err == nil && out == "2\n", out
+	})
+}
+
 // requireSameBars compares the timelines of page and plugin with each other and with what happened. It returns the
 // bars, with the page's precision of a second.
 func requireSameBars(t *testing.T, p *process, happened []bar) (page []string) {
