@@ -59,7 +59,7 @@ func TestFailedRequestNamesItsProxy(t *testing.T) {
 	local := "http://" + freeAddress(t)
 	remote := strings.Replace(local, "127.0.0.1", "0.0.0.0", 1) // is this machine too, but gets a proxy
 
-	const fromEnvironment = "; the environment sets the proxy %s for this host: see NO_PROXY\n$"
+	const fromEnvironment = ` \(the environment sets the proxy %s for this host: see NO_PROXY\)\n$`
 	for _, test := range []struct{ address, proxy, direct, settings, want string }{
 		{address: remote, proxy: company, want: "403.*" + fmt.Sprintf(fromEnvironment, company)},
 		{address: strings.Replace(remote, "http", "https", 1), proxy: company, want: fmt.Sprintf(fromEnvironment, company)},
@@ -67,9 +67,10 @@ func TestFailedRequestNamesItsProxy(t *testing.T) {
 		{address: remote, proxy: company, settings: "{}", want: fmt.Sprintf(fromEnvironment, company)},
 		{
 			address: remote, proxy: company, settings: "proxy_url: http://me:s3cret@" + own,
-			want: "403.*; proxy_url sets the proxy " + own + " for this host\n$",
+			want: `403.* \(proxy_url sets the proxy ` + own + ` for this host\)\n$`,
 		},
-		{address: remote, proxy: freeAddress(t) + "/s3cret@" + company, want: "^[^;]*percent-encode"},
+		{address: remote, proxy: freeAddress(t) + "/s3cret@" + company, want: "sets an invalid proxy: percent-encode"},
+		{address: remote, proxy: company, settings: "bearer_token_file: /absent", want: syscall.ENOENT.Error() + "\n$"},
 		{address: local, proxy: company},
 		{address: remote, proxy: company, direct: "0.0.0.0"},
 		{address: remote, proxy: company, settings: "proxy_from_environment: false"},
