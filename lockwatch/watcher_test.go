@@ -261,6 +261,14 @@ func testGrantShowsDetails(t *testing.T, grant string) {
 func TestRoleThatInheritsNothingIsToldWhatHelps(t *testing.T) {
 	db := pgtest.Database(t)
 	admin := db.Connect(t)
+	var version int
+	if err := admin.QueryRow(t.Context(), "SELECT current_setting('server_version_num')::int").Scan(&version); err != nil {
+		t.Fatal(err)
+	}
+	if version < 150000 {
+		t.Skip("PostgreSQL 14 shows the details to a member with NOINHERIT too")
+	}
+
 	role := db.Name + "_plain"
 	exec(t, admin, "CREATE ROLE "+role+" LOGIN NOINHERIT IN ROLE pg_read_all_stats")
 	t.Cleanup(func() { _, _ = admin.Exec(context.Background(), "DROP ROLE "+role) })

@@ -28,8 +28,7 @@ func TestHolderIsUnverifiedIfItsStatementsAreHidden(t *testing.T) {
 	}{
 		"plain role": {"", false, "pg_read_all_stats", "or pg_monitor"},
 		"role that inherits nothing": {
-			"ALTER ROLE $database_plain NOINHERIT; GRANT pg_read_all_stats TO $database_plain", false,
-			"pg_read_all_stats", "run ALTER ROLE … INHERIT",
+			"ALTER ROLE $database_plain NOINHERIT", false, "pg_read_all_stats", "run ALTER ROLE … INHERIT",
 		},
 		"refused function": {
 			"REVOKE EXECUTE ON FUNCTION pg_stat_get_activity FROM public", false,
