@@ -31,6 +31,47 @@ func TestMissingRightsAreNamed(t *testing.T) {
 	await(t, db, "SELECT last_due IS NOT NULL FROM plexsphere_schedule")
 }
 
+// S7: If a job cannot create its table, the repair in its error puts the tables into the job's schema. The job then
+// runs without a restart.
+func TestRepairLeadsToTheJobsSchema(t *testing.T) {
+	t.Parallel()
+	const create = `CREATE SCHEMA "Jobs"; GRANT USAGE, CREATE ON SCHEMA "Jobs" TO ROLE`
+	const migrate = `SET search_path = "Jobs"; ` + schedule.TableSQL + "; " + schedule.AttemptsSQL + `;
+		GRANT USAGE ON SCHEMA "Jobs" TO ROLE; GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA "Jobs" TO ROLE`
+
+	for name, test := range map[string]struct{ schema, setup, advice, repair string }{
+		"missing schema": {
+			schema: "Jobs",
+			advice: `: create the schema "Jobs", and grant ROLE USAGE and CREATE on it`, repair: create,
+		},
+		"missing schema of the search_path": {
+			setup:  `ALTER USER ROLE SET search_path = "Jobs"`,
+			advice: "if the schema of the search_path is missing, create it, and grant ROLE USAGE and CREATE", repair: create,
+		},
+		"schema without CREATE": {
+			schema: "Jobs", setup: `CREATE SCHEMA "Jobs"; GRANT USAGE ON SCHEMA "Jobs" TO ROLE`,
+			advice: `: after SET search_path = "Jobs", run schedule.TableSQL`, repair: migrate,
+		},
+		"schema of the search_path without USAGE": {
+			setup:  `CREATE SCHEMA "Jobs"; ALTER USER ROLE SET search_path = "Jobs"`,
+			advice: "otherwise run schedule.TableSQL", repair: migrate,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			db := database(t)
+			withRole := strings.NewReplacer("ROLE", db.Name).Replace
+			execute(t, db, withRole("CREATE USER ROLE; "+test.setup))
+			r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 50ms")
+			r.Schema = test.schema
+			r.run(t, func(context.Context, time.Time) error { return nil }).awaitLog(t, withRole(test.advice))
+
+			execute(t, db, withRole(test.repair))
+			await(t, db, `SELECT last_due IS NOT NULL FROM "Jobs".plexsphere_schedule`)
+		})
+	}
+}
+
 // S7: One error names all rights that are missing. Under row security it names that, and no right that the role has.
 func TestOneHintNamesAllMissingRights(t *testing.T) {
 	t.Parallel()
