@@ -53,7 +53,7 @@ func TestLongUpHealsWhatIsKilled(t *testing.T) {
 	old := d.await(t, `kill the leader: kill -9 (\d+)`)[1]
 	d.kill(t, old)
 	_, n = d.awaitAfter(t, n, fmt.Sprintf(`plexsphere-\d \(process %s\) was killed. It led`, old))
-	next, n := d.awaitAfter(t, n, `plexsphere-\d leads; handed over in \S+\. To kill it: kill -9 (\d+)\n`)
+	next, n := d.awaitAfter(t, n, `plexsphere-\d leads(?:; handed over in \S+)?\. To kill it: kill -9 (\d+)\n`)
 	if next[1] == old {
 		t.Errorf("the killed process %s leads again", old)
 	}

@@ -112,8 +112,14 @@ func TestLongUpShowsOneLeaderAndHandovers(t *testing.T) {
 		page := metrics(exporter)
 		return regexp.MustCompile(`leader_lock_held{.*} 1\n`).MatchString(page) && claims == 1, page
 	})
-	d.await(t, `plexsphere-\d \(process \d+\) was killed. It led`)
-	d.await(t, `; handed over in `)
+	_, n := d.awaitAfter(t, 0, `plexsphere-\d \(process \d+\) was killed. It led`)
+	_, n = d.awaitAfter(t, n, `plexsphere-\d leads`)
+
+	// The demo times a handover only if it has seen nobody lead, so the test holds that state open.
+	thief := demotest.StealLock(t, d.await(t, `PostgreSQL +process \d+ +(postgres://\S+)`)[1])
+	_, n = d.awaitAfter(t, n, `no replica claims to lead, pg_locks shows psql`)
+	thief.Close(t.Context())
+	d.awaitAfter(t, n, `plexsphere-\d leads; handed over in `)
 	if len(d.processes(t)) < 7 {
 		t.Errorf("processes of a running demo: %q; this test does not see them", d.processes(t))
 	}
