@@ -68,6 +68,7 @@ func TestTutorialLeadsFromAnEmptyFolderToALeader(t *testing.T) {
 	second.await(t, `holder="session`)
 	awaitMetric(t, firstAddress, "plexsphere_background_leader 1")
 	awaitMetric(t, secondAddress, "plexsphere_background_leader 0")
+	requireHiddenCommandLine(t, firstAddress)
 	shown := shellIn(t, checkout, env, strings.ReplaceAll(check, shownDatabase, db.DSN))
 	if !strings.Contains(shown, "held") || !strings.Contains(shown, " replica-1 ") {
 		t.Errorf("check does not show that replica-1 leads:\n%s", shown)
@@ -138,6 +139,7 @@ func TestProgramOfTheREADMELeadsOnOneReplica(t *testing.T) {
 	second.await(t, `holder="session`)
 	awaitMetric(t, firstAddress, "plexsphere_background_leader 1")
 	awaitMetric(t, secondAddress, "plexsphere_background_leader 0")
+	requireHiddenCommandLine(t, firstAddress)
 
 	cmd := exec.Command(rig.Commands(t) + "/leader-exporter")
 	cmd.Env = append(os.Environ(), "LEADER_EXPORTER_DSN="+db.DSN)

@@ -18,7 +18,11 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// Three workers of gunicorn follow docs/gauge.md, up to its test. They do not notice a lost connection.
+// failingOnce is a step of work that raises an exception the first time, and then says that it has succeeded.
+const failingOnce = `work.calls = getattr(work, "calls", -1) + 1; 1 / work.calls; logging.warning("it has succeeded")`
+
+// Three workers of gunicorn follow docs/gauge.md, up to its test. They do not notice a lost connection, and their work
+// goes on after an exception.
 func testWorkersOnOnePort(t *testing.T) {
 	t.Parallel()
 	s := newPython(t, without(heartbeat, idleTimeout)...)
@@ -29,9 +33,15 @@ func testWorkersOnOnePort(t *testing.T) {
 		append(os.Environ(), "DATABASE_URL="+s.dsn, "PROMETHEUS_MULTIPROC_DIR="+t.TempDir())
 	for name, text := range map[string]string{"app.py": "multiprocess_mode", "gunicorn.conf.py": "child_exit"} {
 		source := regexp.MustCompile(`(?m)^   `).ReplaceAllString(manual.Block(t, "python", text), "") // it is in a list
+		source = strings.Replace(source, "pass  # one step of your work", failingOnce, 1)
 		must(t, os.WriteFile(filepath.Join(cmd.Dir, name), []byte(source), 0o600))
 	}
-	rig.Start(t, cmd).IsForeign = true
+	gunicorn := rig.Start(t, cmd)
+	gunicorn.IsForeign = true
+	again := regexp.MustCompile(`(?s)ZeroDivisionError.*:it has succeeded`)
+	eventually(t, "the work logs its exception, and then succeeds", func() (bool, string) {
+		return again.MatchString(gunicorn.Log.String()), gunicorn.Log.String()
+	})
 	s.monitor(t, "none", address)
 
 	query := strings.NewReplacer("prod", "reports", "5m", "10s").Replace(manual.Block(t, "promql", "avg_over_time(plex"))
