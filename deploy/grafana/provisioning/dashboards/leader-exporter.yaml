@@ -1,4 +1,5 @@
 # Copy this file to /etc/grafana/provisioning/dashboards, and the JSON files from dashboards/ to the path below.
+# Skip this file if another provider already reads /var/lib/grafana/dashboards: see docs/dashboards.md.
 apiVersion: 1
 providers:
   - name: leader-exporter
