@@ -1,5 +1,4 @@
-// Package gorm_test runs the function for GORM that docs/guard.md shows.
-package gorm_test
+package readme
 
 import (
 	"context"
@@ -15,7 +14,22 @@ import (
 	"github.com/plexsphere/leader-exporter/leader"
 )
 
-func TestMain(m *testing.M) { pgtest.Main(m) }
+// expireGORM commits only if this replica still leads.
+func expireGORM(term context.Context, db *gorm.DB) error {
+	// The end of term cancels the start of the transaction, but not the commit.
+	ctx, cancel := context.WithCancel(context.WithoutCancel(term))
+	defer cancel()
+	detach := context.AfterFunc(term, cancel)
+	defer detach()
+	return db.WithContext(ctx).Transaction(func(tx *gorm.DB) error {
+		detach()
+		tx = tx.WithContext(term)
+		if err := tx.Exec(`DELETE FROM sessions WHERE expires < now()`).Error; err != nil {
+			return err
+		}
+		return guardGORM(term, tx)
+	})
+}
 
 func guardGORM(term context.Context, tx *gorm.DB) error {
 	conn := tx.Statement.ConnPool
@@ -31,7 +45,7 @@ func guardGORM(term context.Context, tx *gorm.DB) error {
 	}
 }
 
-func TestOnlyTheLeaderCommits(t *testing.T) {
+func TestOnlyTheLeaderCommitsWithGORM(t *testing.T) {
 	for _, prepare := range []bool{false, true} {
 		database := pgtest.Database(t)
 		db, errOpen := gorm.Open(postgres.Open(database.DSN), &gorm.Config{PrepareStmt: prepare})
