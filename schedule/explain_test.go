@@ -50,11 +50,15 @@ func TestRepairLeadsToTheJobsSchema(t *testing.T) {
 		},
 		"schema without CREATE": {
 			schema: "Jobs", setup: `CREATE SCHEMA "Jobs"; GRANT USAGE ON SCHEMA "Jobs" TO ROLE`,
-			advice: `: after SET search_path = "Jobs", run schedule.TableSQL`, repair: migrate,
+			advice: `as a role that may, with the search_path "Jobs", and grant`, repair: migrate,
 		},
 		"schema of the search_path without USAGE": {
 			setup:  `CREATE SCHEMA "Jobs"; ALTER USER ROLE SET search_path = "Jobs"`,
 			advice: "otherwise run schedule.TableSQL", repair: migrate,
+		},
+		"schema of the search_path without CREATE": {
+			setup:  `CREATE SCHEMA "Jobs"; GRANT USAGE ON SCHEMA "Jobs" TO ROLE; ALTER USER ROLE SET search_path = "Jobs"`,
+			advice: "as a role that may, with the search_path of ROLE, and grant", repair: migrate,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
