@@ -231,6 +231,13 @@ func setTrap(t *testing.T, db *pgtest.DB) {
 	}
 }
 
+// jobOfAnotherTeam continues the list of jobs in sql_exporter.yml.
+const jobOfAnotherTeam = `  - name: shop
+    interval: 1s
+    connections: [%q]
+    queries: [{name: orders, help: Orders., values: [count], query: "SELECT 1.0 AS count"}]
+`
+
 // With another exporter, the main panels and the alert say the same as with leader-exporter: first one replica leads,
 // then nobody.
 func TestLongOtherExportersShowTheLeader(t *testing.T) {
@@ -238,6 +245,7 @@ func TestLongOtherExportersShowTheLeader(t *testing.T) {
 		"sql_exporter.yml": func(t *testing.T, dsn string) string {
 			const shown = "postgres://leader-exporter@db.example.com/app?sslmode=verify-full"
 			config := strings.NewReplacer(shown, dsn, "interval: 15s", "interval: 1s").Replace(read(t, "sql_exporter.yml"))
+			config += fmt.Sprintf(jobOfAnotherTeam, dsn)
 			return start(t, "LOGLEVEL=error", "prometheus-sql-exporter", "-config.file="+write(t, "sql_exporter.yml", config),
 				"-web.listen-address=")
 		},
@@ -278,6 +286,7 @@ scrape_configs:
 			p.await(t, panel(t, "Database says"), ` 0$`)
 			p.await(t, missing(t), `deployment:prod\] 1$`)
 
+			p.await(t, `sql_orders or sql_exporter_last_scrape_failed{query="orders"}`, "")
 			if strings.Contains(db.Server.Log(), "trapped") {
 				t.Error("the statements run code of other roles")
 			}
