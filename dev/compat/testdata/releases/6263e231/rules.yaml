@@ -448,7 +448,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The background work of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} had several leaders for a while.
-          description: For at least {{ $value | humanizeDuration }}, several replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} led at the same time. That is the longest recent overlap, and it has ended. Unguarded work may have run twice.
+          description: For at least {{ $value | humanizeDuration }}, several replicas of deployment {{ or $labels.deployment `(no label)` }}{{ with $labels.election }}, election {{ . }}{{ end }} led at the same time. That is the longest recent overlap, and it has ended. Work may have run twice.
           runbook_url: https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks/BackgroundLeaderOverlap.md
       # More terms have begun than a rolling restart explains: one per replica, one more, and 0.5 for rounding.
       - alert: BackgroundLeaderFlapping
