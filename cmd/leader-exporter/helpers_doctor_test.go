@@ -178,8 +178,8 @@ func serveAsCollector(w http.ResponseWriter, _ *http.Request) {
 }
 
 // awaitDoctor runs doctor until it exits with this code, and its output matches the pattern. It never accepts a secret
-// or a control character.
-func awaitDoctor(t *testing.T, flags string, code int, pattern string) {
+// or a control character. It returns the match and its groups.
+func awaitDoctor(t *testing.T, flags string, code int, pattern string) (match []string) {
 	t.Helper()
 	ticker := time.NewTicker(time.Second) // leaves the processors to the servers
 	defer ticker.Stop()
@@ -192,11 +192,14 @@ func awaitDoctor(t *testing.T, flags string, code int, pattern string) {
 			t.Fatalf("doctor %s prints %q", flags, &out)
 		}
 
-		holds := got == code && regexp.MustCompile("(?s)"+pattern).MatchString(out.String())
+		match = regexp.MustCompile("(?s)" + pattern).FindStringSubmatch(out.String())
+		holds := got == code && match != nil
 		if !holds {
 			<-ticker.C
 		}
 
 		return holds, fmt.Sprintf("exit code %d:\n%s", got, &out)
 	})
+
+	return match
 }
