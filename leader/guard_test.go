@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 
@@ -115,6 +116,53 @@ func TestPostgresGuardNamesItsMisuse(t *testing.T) {
 		t.Errorf("in another database: %v", err)
 	}
 	requireRows(t, elsewhere, 0)
+}
+
+// R28: If the function has ignored a failed statement, the error says so. Both repairs that it names work.
+func TestPostgresGuardNamesAnIgnoredError(t *testing.T) {
+	t.Parallel()
+	db := guarded(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
+	term := termOf(t, r)
+
+	const divisionByZero, failedTransaction = "22012", "25P02"
+	require := func(name string, err error, code string, wantsHint bool) {
+		t.Helper()
+		server, ok := errors.AsType[*pgconn.PgError](err)
+		if !ok || server.Code != code || strings.Contains(err.Error(), "an earlier statement of yours") != wantsHint {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	fail := func(tx pgx.Tx) error {
+		_, err := tx.Exec(term, "INSERT INTO work VALUES (1 / 0)")
+		return err
+	}
+
+	err := leader.BeginFunc(term, r.pool, func(tx pgx.Tx) error {
+		_ = fail(tx)
+		return nil
+	})
+	require("ignored in BeginFunc", err, failedTransaction, true)
+
+	handle := stdlib.OpenDBFromPool(db.Pool(t))
+	defer handle.Close()
+	sqlTx, err := handle.BeginTx(term, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _ = sqlTx.ExecContext(term, "SELECT 1 / 0")
+	require("ignored before GuardSQL", leader.GuardSQL(term, sqlTx), failedTransaction, true)
+	_ = sqlTx.Rollback()
+
+	require("returned", leader.BeginFunc(term, r.pool, fail), divisionByZero, false)
+
+	if err := leader.BeginFunc(term, r.pool, func(tx pgx.Tx) error {
+		_ = pgx.BeginFunc(term, tx, fail)
+		return insert(term)(tx)
+	}); err != nil {
+		t.Errorf("in a savepoint: %v", err)
+	}
+	requireRows(t, db, 1)
 }
 
 // R29: a leader that was granted the lock waits for a guarded transaction of its predecessor, and leads when that has
