@@ -31,7 +31,13 @@ type replica struct {
 
 func newReplica(tb testing.TB, cfg background.Config) *replica {
 	tb.Helper()
-	r := &replica{logs: &logtest.Lines{}, registry: prometheus.NewRegistry()}
+	return newReplicaIn(tb, prometheus.NewRegistry(), cfg)
+}
+
+// newReplicaIn is newReplica for a registry that other Runners may use too.
+func newReplicaIn(tb testing.TB, registry *prometheus.Registry, cfg background.Config) *replica {
+	tb.Helper()
+	r := &replica{logs: &logtest.Lines{}, registry: registry}
 	cfg.Logger, cfg.Registerer = slog.New(r.logs), r.registry
 	var err error
 	if r.Runner, err = background.New(cfg); err != nil {

@@ -2,6 +2,7 @@ package background_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -40,4 +41,50 @@ func TestLeaderWithAClosedPoolYieldsForSelfPacedWork(t *testing.T) {
 			t.Errorf("%q", r.logs.With("leader"))
 		}
 	})
+}
+
+func TestEachStopLogsItsCause(t *testing.T) {
+	const stopped = "INFO background work has stopped"
+	ignoreContext := func(context.Context) error { time.Sleep(time.Minute); return nil }
+
+	for _, c := range []struct {
+		name, election string
+		lasts          time.Duration // the context of Run
+		cause          error
+		work           func(context.Context) error
+		want           string
+	}{
+		{"context of the start-up", "", time.Second, nil, nothing, " cause=" + context.DeadlineExceeded.Error()},
+		{"context that has ended", "", 0, errBroken, nothing, " cause=broken"},
+		{"named election", "billing", time.Second, errBroken, nothing, " cause=broken election=billing"},
+		{"work that goes on", "", time.Second, errBroken, ignoreContext, " only in part cause=broken"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newReplica(t, background.Config{Pool: leadertest.NewServer(t).Client("a").Pool(t), Election: c.election})
+			r.Everywhere("sample", c.work)
+			ctx, cancel := context.WithTimeoutCause(t.Context(), c.lasts, c.cause)
+			defer cancel()
+
+			err := r.Run(ctx)
+			lines := r.logs.With("")
+			if len(r.logs.With(stopped)) != 1 || lines[len(lines)-1] != stopped+c.want {
+				t.Errorf("%s: want %q as the last line: %q", c.name, stopped+c.want, lines)
+			}
+			if err == nil && !slices.Equal(lines, r.logs.With("INFO")) {
+				t.Errorf("%s: a clean stop logs above INFO: %q", c.name, lines)
+			}
+
+			pass(time.Minute) // until the work has ended
+		})
+	}
+}
+
+func TestDrainWithoutAUnitIsLogged(t *testing.T) {
+	for drain, want := range map[time.Duration]int{60: 1, 60_000: 1, time.Millisecond: 0, time.Minute: 0, 0: 0, -1: 0} {
+		r := newReplica(t, background.Config{Leader: &leadertest.Elector{}, Drain: drain})
+		warnings := r.logs.With("WARN background leader has a very short Drain drain=" + drain.String() + " hint=")
+		if len(warnings) != want || len(r.logs.With("")) != want {
+			t.Errorf("a Drain of %v logs %q", drain, r.logs.With(""))
+		}
+	}
 }

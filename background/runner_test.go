@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -96,6 +97,11 @@ func TestRunReturnsAllMistakesAndStartsNothing(t *testing.T) {
 	}
 	if r.Ready(t.Context()) == nil {
 		t.Error("the replica is ready")
+	}
+
+	want := []string{"ERROR background work has mistakes, so none of it runs error=" + text}
+	if got := r.logs.With(""); !slices.Equal(got, want) {
+		t.Errorf("log: %q, want %q", got, want)
 	}
 }
 
