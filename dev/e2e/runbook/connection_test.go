@@ -47,6 +47,23 @@ func TestNewConnectionTellsAWritablePrimaryFromOthers(t *testing.T) {
 	}
 }
 
+// PostgreSQL hides most columns of another role's sessions. The server's own processes use no connection slot.
+func TestQueryForTooManyConnectionsShowsOtherRolesToAPlainOne(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Cluster(t, pgserver.Options{})
+	must(t, server.Exec(t.Context(), "postgres", "CREATE ROLE plain LOGIN; CREATE ROLE leaking LOGIN"))
+	as := func(role string) *pgtest.DB {
+		return &pgtest.DB{DSN: strings.Replace(server.DSN("postgres"), "postgres@", role+"@", 1)}
+	}
+
+	for range 3 {
+		as("leaking").Connect(t)
+	}
+
+	r := newReader(t, as("plain"))
+	r.expect(t, r.containing(t, "ORDER BY count DESC")[0], "leaking", "plain")
+}
+
 func TestConsoleOfPgBouncerLeadsFromTheHolderToItsClient(t *testing.T) {
 	t.Parallel()
 	bouncer := startBouncer(t, pgtest.Cluster(t, pgserver.Options{}))
