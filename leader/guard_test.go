@@ -126,10 +126,10 @@ func TestPostgresGuardNamesAnIgnoredError(t *testing.T) {
 	term := termOf(t, r)
 
 	const divisionByZero, failedTransaction = "22012", "25P02"
-	require := func(name string, err error, code string, wantsHint bool) {
+	require := func(name string, err error, code string, hints int) {
 		t.Helper()
 		server, ok := errors.AsType[*pgconn.PgError](err)
-		if !ok || server.Code != code || strings.Contains(err.Error(), "an earlier statement of yours") != wantsHint {
+		if !ok || server.Code != code || strings.Count(err.Error(), "an earlier statement of yours") != hints {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -142,7 +142,13 @@ func TestPostgresGuardNamesAnIgnoredError(t *testing.T) {
 		_ = fail(tx)
 		return nil
 	})
-	require("ignored in BeginFunc", err, failedTransaction, true)
+	require("ignored before the guard", err, failedTransaction, 1)
+
+	err = leader.BeginFunc(term, r.pool, func(tx pgx.Tx) error {
+		_ = fail(tx)
+		return insert(term)(tx)
+	})
+	require("ignored before another statement", err, failedTransaction, 1)
 
 	handle := stdlib.OpenDBFromPool(db.Pool(t))
 	defer handle.Close()
@@ -151,10 +157,10 @@ func TestPostgresGuardNamesAnIgnoredError(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _ = sqlTx.ExecContext(term, "SELECT 1 / 0")
-	require("ignored before GuardSQL", leader.GuardSQL(term, sqlTx), failedTransaction, true)
+	require("ignored before GuardSQL", leader.GuardSQL(term, sqlTx), failedTransaction, 1)
 	_ = sqlTx.Rollback()
 
-	require("returned", leader.BeginFunc(term, r.pool, fail), divisionByZero, false)
+	require("returned", leader.BeginFunc(term, r.pool, fail), divisionByZero, 0)
 
 	if err := leader.BeginFunc(term, r.pool, func(tx pgx.Tx) error {
 		_ = pgx.BeginFunc(term, tx, fail)
