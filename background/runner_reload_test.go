@@ -46,7 +46,7 @@ func TestRemovedWorkIsOverdueOnlyInTheOldRegistry(t *testing.T) {
 	}
 }
 
-const runsTwice = "WARN background leader runs twice in this process hint="
+const runsTwice = "WARN background leader runs twice in this process key="
 
 // R12: Only a second Runner with the same key and the same metrics logs the warning.
 func TestSecondRunnerOfAnElectionIsLogged(t *testing.T) {

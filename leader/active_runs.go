@@ -44,6 +44,8 @@ func (a *activeRuns) remove(e *Elector) {
 // warnOfTwin names the mistake of two Runners for one election. The work of one of them would run on no replica.
 func (e *Elector) warnOfTwin(ctx context.Context) {
 	e.logger.WarnContext(ctx, "background leader runs twice in this process",
+		slog.String("key", e.key.String()),
 		slog.String("hint", "if both use one database, only one can lead, so define all work on one Runner; "+
-			"otherwise, set Config.Key of each to its present key, and give each a Config.Election of its own"))
+			"if their databases differ, set Config.Key of each to this key, so that its lock stays, and give each a "+
+			"Config.Election of its own"))
 }
