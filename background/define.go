@@ -10,21 +10,21 @@ import (
 // function is what a worker runs.
 type function = func(ctx context.Context) error
 
-// builder returns the worker of one piece of work. It runs under Runner.mu.
+// builder returns the worker of one piece of work. It runs under Runner.defineMu.
 type builder func(settings) (function, error)
 
 // define adds a piece of work. The methods that call it return no error, so it keeps their mistakes for Run.
 func (r *Runner) define(name string, options []Option, allowed []optionKind, build builder) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	r.defineMu.Lock()
+	defer r.defineMu.Unlock()
 
 	if err := r.addWorkLocked(name, options, allowed, build); err != nil {
-		r.mistakes = append(r.mistakes, fmt.Errorf("background: work %q: %w", name, err))
+		r.addMistake(fmt.Errorf("background: work %q: %w", name, err))
 	}
 }
 
 // addWorkLocked adds a worker, unless the definition has mistakes. It goes on checking after the first one, so that the
-// user learns of all at once.
+// user learns of all at once. The caller holds defineMu.
 func (r *Runner) addWorkLocked(name string, options []Option, allowed []optionKind, build builder) error {
 	s, err := apply(name, options, allowed)
 
@@ -37,7 +37,7 @@ func (r *Runner) addWorkLocked(name string, options []Option, allowed []optionKi
 	err = errors.Join(err, errBuild)
 
 	// Run would report this only when the replica stops, so it is logged too.
-	if r.phase != phaseDefining {
+	if r.hasRun() {
 		r.config.Logger.ErrorContext(context.Background(), "background work was defined too late", slog.String("loop", name))
 		return errors.Join(err, errors.New("it was defined after Run had begun, so it does not run"))
 	}
@@ -46,6 +46,13 @@ func (r *Runner) addWorkLocked(name string, options []Option, allowed []optionKi
 	}
 
 	return r.addWorker(s, run)
+}
+
+// hasRun reports whether Run has been called.
+func (r *Runner) hasRun() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.phase != phaseDefining
 }
 
 func (r *Runner) addWorker(s settings, run function) error {
@@ -59,7 +66,16 @@ func (r *Runner) addWorker(s settings, run function) error {
 	return nil
 }
 
-func (r *Runner) addProbeLocked(name string, probe func(context.Context) error) error {
+func (r *Runner) addMistake(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.mistakes = append(r.mistakes, err)
+}
+
+func (r *Runner) addProbe(name string, probe func(context.Context) error) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
 	if _, exists := r.probes[name]; exists {
 		return fmt.Errorf("there is already a probe %q", name)
 	}
