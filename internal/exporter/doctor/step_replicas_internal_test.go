@@ -10,10 +10,13 @@ import (
 func replicaRows() []row { return slices.Concat(countRows(), targetRows(), gaugeRows()) }
 
 func countRows() []row {
+	const silenceOld = ".*Before you change their labels, silence the old ones"
+
 	return slices.Concat([]row{
 		{"all replicas", "yes yes 0", "ok replicas 2 replicas", expectsTwo},
 		{
-			"too few replicas", "yes no 1", "2 of 3 replicas .api-1, api-2.*plexsphere_background_leader, also from a standby",
+			"too few replicas", "yes no 1",
+			"2 of 3 replicas .api-1, api-2.*plexsphere_background_leader, also from a standby" + silenceOld,
 			func(s *setup) { s.Replicas = 3 },
 		},
 		{"one gauge", "yes ? 0", "Only api-1 publishes", func(s *setup) { s.gauges = s.gauges[:1] }},
@@ -26,7 +29,7 @@ func countRows() []row {
 			s.gauges = s.gauges[:1]
 		}},
 		{"replicas have stopped", "yes ? 0", "No replica publishes", func(s *setup) { s.gauges = nil }},
-		{"only the exporter", "yes no 0", "note replicas .*cannot see two leaders", onlyExporter},
+		{"only the exporter", "yes no 0", "note replicas .*cannot see two leaders" + silenceOld, onlyExporter},
 	}, from(expectsTwo, []row{
 		{"restarting replica", "yes ? 0", "may be restarting.*senders", func(s *setup) { s.gauges = s.gauges[:1] }},
 		{"one missed scrape", "yes yes 0", "", func(s *setup) { age(s.pastGauges[1].samples, 110*time.Second) }},
