@@ -31,6 +31,7 @@ func TestOnAPIServer(t *testing.T) {
 		"plain manifests":    c.testManifests,
 		"root is refused":    c.testRoot,
 		"several namespaces": c.testNamespaces,
+		"another service":    c.testAnotherService,
 		"unknown fields":     c.testUnknownFields,
 		"test alert":         c.testTestAlert,
 	} {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -13,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/common/model"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
@@ -51,16 +53,25 @@ func (c cluster) job(pod, address string, endpoint monitoring.Endpoint) fields {
 }
 
 // replicaJobs applies the PodMonitor, and serves the metrics of the electors api-0 and api-1.
-func (c cluster) replicaJobs(t *testing.T, podMonitor, dsn string) (jobs []fields) {
+func (c cluster) replicaJobs(t *testing.T, podMonitor, dsn string) []fields {
 	t.Helper()
 	c.run(t, "kubectl", "apply", "--filename="+podMonitor)
-	endpoint := find[*monitoring.PodMonitor](t, c.get(t, "podmonitors")).Spec.PodMetricsEndpoints[0]
+	return c.appJobs(t, "api", dsn)
+}
+
+// appJobs serves the metrics of the electors APP-0 and APP-1. Exactly one PodMonitor must select their app label.
+func (c cluster) appJobs(t *testing.T, app, dsn string) (jobs []fields) {
+	t.Helper()
+	selecting := slices.DeleteFunc(c.get(t, "podmonitors"), func(o runtime.Object) bool {
+		return o.(*monitoring.PodMonitor).Spec.Selector.MatchLabels["app"] != app
+	})
+	endpoint := find[*monitoring.PodMonitor](t, selecting).Spec.PodMetricsEndpoints[0]
 	pool, err := pgxpool.New(t.Context(), dsn)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(pool.Close)
-	for _, pod := range []string{"api-0", "api-1"} {
+	for _, pod := range []string{app + "-0", app + "-1"} {
 		registry := prometheus.NewRegistry()
 		if _, err := leader.New(leader.Config{Pool: pool, Registerer: registry}); err != nil {
 			t.Fatal(err)
@@ -78,8 +89,14 @@ func (c cluster) replicaJobs(t *testing.T, podMonitor, dsn string) (jobs []field
 // exporterJob runs the exporter of the installed chart.
 func (c cluster) exporterJob(t *testing.T, program, dsn string) fields {
 	t.Helper()
+	return c.exporterJobWith(t, program, map[string]map[string]string{"leader-exporter": {"dsn": dsn}})
+}
+
+// exporterJobWith is exporterJob for any Secrets.
+func (c cluster) exporterJobWith(t *testing.T, program string, secrets map[string]map[string]string) fields {
+	t.Helper()
 	objects := c.get(t, "deployments,configmaps,servicemonitors")
-	exporter := newContainer(t, objects, map[string]map[string]string{"leader-exporter": {"dsn": dsn}})
+	exporter := newContainer(t, objects, secrets)
 	exporter.start(t, program)
 	return c.job("leader-exporter", exporter.address, find[*monitoring.ServiceMonitor](t, objects).Spec.Endpoints[0])
 }
