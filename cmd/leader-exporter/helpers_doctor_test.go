@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"gopkg.in/yaml.v3"
 
 	"github.com/plexsphere/leader-exporter/alerts"
@@ -32,10 +33,8 @@ type monitoring map[string]string
 func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buffer) {
 	t.Helper()
 	held := pgtest.Database(t)
-	const lock = "SET application_name = 'api-1'; SELECT pg_advisory_lock(42), pg_advisory_lock_shared(45)"
-	if _, err := held.Connect(t).Exec(t.Context(), lock); err != nil {
-		t.Fatal(err)
-	}
+	far := namesake(t, held)
+	farStandby := pgtest.Standby(t, far.Server, pgserver.Options{})
 
 	pages := new(syncbuf.Buffer)
 	m := monitoring{
@@ -46,8 +45,9 @@ func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buf
 		"RELAY":    serveGauge(t, "GAUGE{instance=\"a\"} 1\nGAUGE{instance=\"b\"} 0\npush_time_seconds 1"),
 		"OTEL":     serveHandler(t, serveAsCollector),
 		"PAGER":    serveHandler(t, func(_ http.ResponseWriter, r *http.Request) { io.Copy(pages, r.Body) }),
-		"HELD":     held.DSN, "FREE": pgtest.Database(t).DSN, "RULES": quickPages(t),
-		"HOT_STANDBY": pgtest.Standby(t, pgtest.Cluster(t, pgserver.Options{}), pgserver.Options{}).DSN("postgres"),
+		"HELD":     heldBy(t, "api-1", held), "FREE": pgtest.Database(t).DSN, "RULES": quickPages(t),
+		"BILLING": heldBy(t, "billing-1", pgtest.Database(t)),
+		"FAR":     heldBy(t, "far-1", far), "HOT_STANDBY": farStandby.DSN(far.Name),
 	}
 
 	gate := func(address string) string {
@@ -65,12 +65,36 @@ func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buf
 
 	exporter := startExporter(t, "--config.file="+saveYAML(t, m.read(t, "exporter.yml")))
 	m["EXPORTER"] = gate(strings.TrimPrefix(exporter.url, "http://"))
+	another := startExporter(t, "--config.file="+saveYAML(t, m.read(t, "another-exporter.yml")))
+	m["ANOTHER_EXPORTER"] = strings.TrimPrefix(another.url, "http://")
 	m["OWN_RULES"] = saveYAML(t, m.read(t, "rules.yml"))
 	m["MANAGER"] = rig.Alertmanager(t, m.read(t, "alertmanager.yml")).Address
 	m["GATE"] = gate(m["MANAGER"])
 	m["PROMETHEUS"] = startPrometheus(t, m.read(t, "prometheus.yml"))
 
 	return m, pages
+}
+
+// namesake returns a database of the same name on a server of its own.
+func namesake(t *testing.T, db *pgtest.DB) *pgtest.DB {
+	t.Helper()
+	server := pgtest.UnrelatedCluster(t)
+	if err := server.Exec(t.Context(), "postgres", "CREATE DATABASE "+pgx.Identifier{db.Name}.Sanitize()); err != nil {
+		t.Fatal(err)
+	}
+
+	return &pgtest.DB{Name: db.Name, DSN: server.DSN(db.Name), Server: server}
+}
+
+// heldBy lets a session with this name hold the lock 42, and 45 in shared mode.
+func heldBy(t *testing.T, name string, db *pgtest.DB) (dsn string) {
+	t.Helper()
+	const lock = "SELECT set_config('application_name', $1, false), pg_advisory_lock(42), pg_advisory_lock_shared(45)"
+	if _, err := db.Connect(t).Exec(t.Context(), lock, name); err != nil {
+		t.Fatal(err)
+	}
+
+	return db.DSN
 }
 
 func (m monitoring) expand(text string) string {

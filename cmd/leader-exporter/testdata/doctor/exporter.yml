@@ -9,3 +9,23 @@ targets:
   - {name: i, dsn: "$HOT_STANDBY", labels: {deployment: good}}
   - {name: l, dsn: "$HELD", labels: {deployment: shared}, locks: [{key: "45"}]}
   - {name: m, dsn: "$HELD", labels: {deployment: hung}, locks: [{key: "42", check_interval: 1s}]}
+
+  # These deployments have several series of one lock. another-exporter.yml has more of them.
+  - {name: n1, dsn: "$HELD", labels: {deployment: two-databases}, locks: &own [{key: "42", check_interval: none}]}
+  - {name: n2, dsn: "$BILLING", labels: {deployment: two-databases}, locks: *own}
+  - {name: o1, dsn: "$HELD", labels: {deployment: two-servers}, locks: *own}
+  - {name: o2, dsn: "$FAR", labels: {deployment: two-servers}, locks: *own}
+  - {name: p, dsn: "$HELD", labels: {deployment: exporter-on-each-server}, locks: *own}
+  - {name: q, dsn: "$HELD", labels: {deployment: two-exporters}, locks: *own}
+  - {name: r1, dsn: "$HELD", labels: {deployment: two-targets}, locks: *own}
+  - {name: r2, dsn: "$HELD", labels: {deployment: two-targets}, locks: *own}
+  - {name: s1, dsn: "$FAR", labels: {deployment: with-standby}, locks: *own}
+  - {name: s2, dsn: "$HOT_STANDBY", labels: {deployment: with-standby}, locks: *own}
+  - {name: t1, dsn: "$HELD", labels: {deployment: idle-database}, locks: *own}
+  - {name: t2, dsn: "$FREE", labels: {deployment: idle-database}, locks: *own}
+  - {name: u1, dsn: "$HELD", labels: {deployment: idle-server}, locks: *own}
+  - {name: u2, dsn: "$FAR", labels: {deployment: idle-server}, locks: [{key: "43", check_interval: none}]}
+  - {name: v1, dsn: "$FAR", labels: {deployment: named-databases}, locks: *own}
+  - {name: v2, dsn: "$BILLING", labels: {deployment: named-databases}, locks: *own}
+  - {name: w1, dsn: "$HELD", labels: {deployment: sum-two}, locks: *own}
+  - {name: w2, dsn: "$BILLING", labels: {deployment: sum-two}, locks: *own}

@@ -35,6 +35,13 @@ scrape_configs:
       - {targets: *healthy, labels: {deployment: wrong-database}}
       - {targets: *healthy, labels: {deployment: no-database}}
       - {targets: *healthy, labels: {deployment: on-standby}}
+      - {targets: *healthy, labels: {deployment: two-databases}}
+      - {targets: *healthy, labels: {deployment: exporter-on-each-server}}
+      - {targets: *healthy, labels: {deployment: two-exporters}}
+      - {targets: *healthy, labels: {deployment: two-targets}}
+      - {targets: *healthy, labels: {deployment: with-standby}}
+      - {targets: *healthy, labels: {deployment: idle-database}}
+      - {targets: *healthy, labels: {deployment: idle-server}}
       - {targets: [$LEADER], labels: {deployment: merged, instance: one, pod: a}}
       - {targets: [$STANDBY], labels: {deployment: merged, instance: one, pod: b}}
       - {targets: [$STANDBY], labels: {deployment: sum-zero}}
@@ -59,7 +66,7 @@ scrape_configs:
     static_configs: [{targets: *healthy, labels: {deployment: good}}]
   - job_name: exporter
     relabel_configs: *shop
-    static_configs: [{targets: [$EXPORTER]}]
+    static_configs: [{targets: [$EXPORTER, $ANOTHER_EXPORTER]}]
   # The files in deploy/exporters give only these metrics.
   - job_name: sql
     relabel_configs: *shop

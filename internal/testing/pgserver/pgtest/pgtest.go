@@ -82,6 +82,26 @@ func On(tb testing.TB, server *pgserver.Server) *DB {
 func Cluster(tb testing.TB, opts pgserver.Options) *pgserver.Server {
 	tb.Helper()
 	_, template := shared.open(tb)
+	return startOn(tb, template, opts)
+}
+
+// UnrelatedCluster is like Cluster, but runs initdb. All other servers are copies, which share one system identifier.
+func UnrelatedCluster(tb testing.TB) *pgserver.Server {
+	tb.Helper()
+	template, err := pgserver.NewTemplateIn(tb.Context(), fastFolder())
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() {
+		if err := template.Remove(); err != nil {
+			tb.Error(err)
+		}
+	})
+	return startOn(tb, template, pgserver.Options{})
+}
+
+func startOn(tb testing.TB, template *pgserver.Template, opts pgserver.Options) *pgserver.Server {
+	tb.Helper()
 	server, err := pgserver.Start(tb.Context(), template, opts)
 	if err != nil {
 		tb.Fatal(err)
