@@ -211,10 +211,6 @@ linters:
       - path: ^dev/dashboards/
         linters: [staticcheck]
         text: "SA1019: .*DashboardBuilder is deprecated"
-      # Adapters for earlier releases use each other.
-      - path: (^|/)deprecated[^/]*\.go$
-        linters: [staticcheck]
-        text: SA1019
       # Listening on a local address does not block.
       - linters: [noctx]
         text: net\.Listen(Packet)? must not be called

@@ -24,9 +24,6 @@ type Term struct {
 	Start        time.Time // end of the first poll that saw the term
 	LastSeen     time.Time // start of the last poll that saw the term, or Start if that is later
 	End          time.Time // end of the first successful poll after the term; zero if no poll has seen the term end
-
-	// Deprecated: Use StartedAfter.
-	After time.Time
 }
 
 // TermID identifies a term among all terms of a target. You can compare IDs with ==.
@@ -60,11 +57,6 @@ type Holder struct {
 	// pg_read_all_stats. If the session ends during a poll, the details from earlier polls stay. If there are none,
 	// Visible is true and the details are empty.
 	Visible bool
-
-	// Deprecated: Use Term.Start. TermStart is set only in Term.Holder.
-	TermStart time.Time
-	// Deprecated: Use LockState.Activity. HeartbeatAge is set only in Term.Holder, and negative if it is unknown.
-	HeartbeatAge time.Duration
 }
 
 // name returns the application_name, or the process ID if there is none.

@@ -32,7 +32,7 @@ func newLockTracker(cfg Config) lockTracker {
 	for _, term := range cfg.Resume {
 		lock := slices.IndexFunc(cfg.Locks, func(l Lock) bool { return l.Name == term.Lock })
 		if lock >= 0 && term.End.IsZero() {
-			t.suspend(lockID{lock, term.Datname}, term.fromDeprecated())
+			t.suspend(lockID{lock, term.Datname}, term)
 		}
 	}
 	return t

@@ -16,9 +16,6 @@ const module = "github.com/plexsphere/leader-exporter"
 // goPackage is the part of what go list says about a package that is of use here.
 type goPackage struct {
 	ImportPath string
-	Dir        string
-	GoFiles    []string
-	Export     string // with -export
 	Standard   bool
 	Imports    []string // of files that are no tests
 	Deps       []string // the same, and what they import
@@ -28,7 +25,7 @@ type goPackage struct {
 // goList runs go list -json with the arguments, at the root of the module.
 func goList(t *testing.T, args ...string) []goPackage {
 	t.Helper()
-	const fields = "-json=ImportPath,Dir,GoFiles,Export,Standard,Imports,Deps,Module"
+	const fields = "-json=ImportPath,Standard,Imports,Deps,Module"
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", fields}, args...)...)
 	cmd.Dir = "../.."

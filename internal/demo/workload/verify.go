@@ -12,12 +12,8 @@ import (
 
 // Seed inserts rows for each job that become due after this time.
 func Seed(ctx context.Context, conn *pgx.Conn, after time.Duration) error {
-	return seed(ctx, conn, after, Loops())
-}
-
-func seed(ctx context.Context, conn *pgx.Conn, after time.Duration, loops []Loop) error {
 	var batch pgx.Batch
-	for _, l := range loops {
+	for _, l := range Loops() {
 		for _, j := range l.jobs {
 			batch.Queue("WITH new (id, due_at) AS ("+j.seed+") INSERT INTO due (id, loop, due_at) "+
 				"SELECT id, $2, due_at FROM new", after, l.Name)

@@ -1,6 +1,7 @@
 package history_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -171,15 +172,25 @@ func TestHandoverDuringARolloutIsNoGap(t *testing.T) {
 }
 
 func TestQueryWithGapsSelectsTheTermsWhoseGapIsInThePeriod(t *testing.T) {
-	s, _ := openStore(t, "")
-	gap := func(from, to int) []history.Gap {
-		return []history.Gap{{Start: second(from), End: second(to), Cause: "free"}}
+	var lines []byte
+	add := func(lock string, pid uint32, from, to int, gaps ...history.Gap) {
+		line, err := json.Marshal(map[string]any{
+			"target": "eu", "datname": "plexsphere", "lock": lock, "pid": pid,
+			"start": second(from), "last_seen": second(to - 1), "end": second(to), "gaps": gaps,
+		})
+		must(t, err)
+		lines = append(append(lines, line...), '\n')
 	}
-	must(t, history.Synchronous{Store: s}.Put([]*history.Entry{
-		{Target: "eu", Term: ended(10, 20, 1), Gaps: slices.Concat(gap(5, 9), gap(20, 29))},
-		{Target: "eu", Term: ended(30, 40, 2), Gaps: gap(40, 50)},
-		{Target: "eu", Term: of("other", ended(12, 13, 3)), Gaps: gap(13, 45)},
-	}))
+	gap := func(from, to int) history.Gap {
+		return history.Gap{Start: second(from), End: second(to), Cause: "free"}
+	}
+	add("background-leader", 1, 10, 20, gap(5, 9), gap(20, 29))
+	add("background-leader", 2, 30, 40, gap(40, 50))
+	add("other", 3, 12, 13, gap(13, 45))
+	path := filepath.Join(t.TempDir(), "history")
+	write(t, path, lines)
+	s, err := history.Read(path)
+	must(t, err)
 	for period, want := range map[[2]int][]uint32{
 		{0, 5}: nil, {0, 6}: {1}, {25, 25}: {3, 1}, {25, 60}: {2, 3, 1}, {29, 60}: {2, 3}, {45, 60}: {2}, {50, 60}: nil,
 	} {

@@ -57,7 +57,6 @@ type Store struct {
 	disk        sync.Mutex    // guards the file and the fields below
 	loaded      chan struct{} // closed and set to nil when the file has been read
 	lock        fileLock
-	isClosed    bool
 	appendsLeft int       // number of lines that can be appended before the file must be replaced
 	replacedAt  time.Time // when the file was last replaced
 }
@@ -204,22 +203,16 @@ func (s *Store) evict() {
 
 // expire removes the terms whose Retention has passed.
 func (s *Store) expire() {
-	if s.cfg.Retention != 0 {
-		s.removeBefore(time.Now().Add(-s.cfg.Retention))
+	if s.cfg.Retention == 0 {
+		return
 	}
-}
 
-// removeBefore removes the terms that ended, or were last seen, before the cutoff. It returns their number.
-func (s *Store) removeBefore(cutoff time.Time) (removed int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	first := newInstant(cutoff)
+	first := newInstant(time.Now().Add(-s.cfg.Retention))
 	for lock, terms := range s.terms.all() {
-		kept := slices.DeleteFunc(terms, func(r *record) bool { return r.until().before(first) })
-		removed += len(terms) - len(kept)
-		s.terms.set(lock, kept)
+		s.terms.set(lock, slices.DeleteFunc(terms, func(r *record) bool { return r.until().before(first) }))
 	}
-	return removed
 }
 
 // waitForDisk waits until done is closed. It returns errSlow after the timeout.

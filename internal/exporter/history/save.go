@@ -29,7 +29,6 @@ func (s *Store) run(ctx context.Context) {
 		s.disk.Lock()
 		defer s.disk.Unlock()
 		s.lock.release()
-		s.isClosed = true
 	}()
 
 	minute := time.NewTicker(time.Minute)
@@ -118,9 +117,6 @@ func (s *Store) write() (err error) {
 
 	if s.cfg.Path == "" {
 		return nil
-	}
-	if s.isClosed {
-		return fs.ErrClosed
 	}
 
 	if !s.lock.isHeld() {

@@ -37,8 +37,7 @@ func (c *checker) checkBound(rule string, r *replica, f *period, all periods, si
 		}
 		if s.to > limit+c.slack {
 			does := map[string]string{"H5": "leads", "H6": "holds the lock"}[rule]
-			v := &Violation{Rule: rule, Replica: r.name, Fault: f.Fault, From: since, To: s.to}
-			c.addDetailed(v, limit, "%s %s for %v after the fault %q, want at most %v", r.name, does, s.to-since,
+			c.addViolation(rule, limit, "%s %s for %v after the fault %q, want at most %v", r.name, does, s.to-since,
 				f.Fault, limit-since)
 		}
 		return s.to - since
@@ -77,18 +76,10 @@ func (c *checker) checkFreeLock(r *replica) {
 		busy = append(busy, &period{from: s.from, to: end})
 	}
 	slices.SortFunc(busy, byStart)
-	grants := 0
 	for _, s := range append(busy, &period{from: c.end, to: c.end}) {
 		c.report.LongestFree = max(c.report.LongestFree, s.from-free)
 		if s.from > free+c.interval+c.slack {
-			v := &Violation{Rule: "H7", Replica: r.name, From: free, To: s.from}
-			c.addDetailed(v, free, "the lock is free for %v although %s is healthy", s.from-free, r.name)
-		}
-		if s.from > free {
-			c.freeAfter[grants] = true
-		}
-		if s.Kind == LockGranted {
-			grants++
+			c.addViolation("H7", free, "the lock is free for %v although %s is healthy", s.from-free, r.name)
 		}
 		free = max(free, s.to)
 	}

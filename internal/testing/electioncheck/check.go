@@ -18,7 +18,6 @@ type checker struct {
 	report     Report
 	violations map[string]int // number of violations by rule
 	errs       []error
-	freeAfter  map[int]bool // the lock was free for a healthy replica after this many grants
 }
 
 // Check checks that the election kept its guarantees. It returns an error for each violation, joined into one. The text
@@ -45,7 +44,7 @@ func (h *History) Check(interval, slack time.Duration) (Report, error) {
 	events := h.Events()
 	c := &checker{
 		timeline: newTimeline(events), interval: interval, slack: slack, violations: make(map[string]int),
-		report: Report{Interval: interval, Slack: slack}, freeAfter: make(map[int]bool),
+		report: Report{Interval: interval, Slack: slack},
 	}
 	for _, e := range events {
 		if e.Kind == FaultBegan {
@@ -61,48 +60,23 @@ func (h *History) Check(interval, slack time.Duration) (Report, error) {
 		c.checkFreeLock(r)
 		c.checkGrants(r)
 	}
-	c.report.TimesFree = len(c.freeAfter)
 	c.checkHolds()
 	c.checkFences()
 	c.checkOverlaps()
 	c.checkCounter()
 	for rule, count := range c.violations {
 		if count > maxPerRule {
-			c.errs = append(c.errs, &Violation{Rule: rule, Text: fmt.Sprintf("%d violations in all", count)})
+			c.errs = append(c.errs, fmt.Errorf("%s: %d violations in all", rule, count))
 		}
 	}
 	return c.report, errors.Join(c.errs...)
 }
 
-// Violation is one of the errors that Check joins.
-type Violation struct {
-	Rule string
-	At   time.Time // zero if Text only counts the violations of the rule
-	Text string
-
-	// For H5 to H7: what took too long. The times count from the first event.
-	Replica  string
-	Fault    Fault
-	From, To time.Duration
-
-	since time.Duration // At, counted from the first event
-}
-
-func (v *Violation) Error() string {
-	if v.At.IsZero() {
-		return v.Rule + ": " + v.Text
-	}
-	return fmt.Sprintf("%s at %s (%v): %s", v.Rule, v.At.Format(time.StampMicro), v.since, v.Text)
-}
-
 func (c *checker) addViolation(rule string, at time.Duration, format string, args ...any) {
-	c.addDetailed(&Violation{Rule: rule}, at, format, args...)
-}
-
-func (c *checker) addDetailed(v *Violation, at time.Duration, format string, args ...any) {
-	if c.violations[v.Rule]++; c.violations[v.Rule] <= maxPerRule {
-		v.At, v.since, v.Text = c.start.Add(at), at, fmt.Sprintf(format, args...)
-		c.errs = append(c.errs, v)
+	c.violations[rule]++
+	if c.violations[rule] <= maxPerRule {
+		moment := c.start.Add(at).Format(time.StampMicro)
+		c.errs = append(c.errs, fmt.Errorf("%s at %s (%v): %s", rule, moment, at, fmt.Sprintf(format, args...)))
 	}
 }
 

@@ -13,9 +13,6 @@ type Event struct {
 	Fault   Fault
 }
 
-// UnknownFence as the Fence of a job matches every term.
-const UnknownFence = ^uint64(0)
-
 // Kind is the kind of an event. The comment of each kind lists the fields that its events set besides At.
 type Kind string
 

@@ -72,13 +72,9 @@ func (h *History) BeginFault(replica string, fault Fault) (end func()) {
 }
 
 // Registerer returns a Registerer that records when terms begin and end. Use it in the Config of the replica's elector.
+// It returns an existing gauge to leader.New, and the elector sets this gauge at each change.
 func (h *History) Registerer(replica string) prometheus.Registerer {
-	return OnTerm(func(kind Kind) { h.Record(Event{Kind: kind, Replica: replica}) })
-}
-
-// OnTerm returns a Registerer that calls record with TermBegan or TermEnded. It returns an existing gauge to
-// leader.New, and the elector sets this gauge at each change.
-func OnTerm(record func(Kind)) prometheus.Registerer {
+	record := func(kind Kind) { h.Record(Event{Kind: kind, Replica: replica}) }
 	return registry{termGauge{prometheus.NewGauge(prometheus.GaugeOpts{Name: "leading"}), record}}
 }
 

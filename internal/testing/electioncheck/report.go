@@ -12,7 +12,6 @@ type Report struct {
 
 	Terms, Jobs, Increments int
 	Grants                  int           // how often a session got the lock
-	TimesFree               int           // how often the lock was free although a replica was healthy
 	LongestFree             time.Duration // for which no healthy replica took the free lock
 	Faults                  map[Fault]Measured
 }
@@ -32,7 +31,6 @@ func (r *Report) Add(other Report) {
 	r.Jobs += other.Jobs
 	r.Increments += other.Increments
 	r.Grants += other.Grants
-	r.TimesFree += other.TimesFree
 	r.LongestFree = max(r.LongestFree, other.LongestFree)
 	for f, m := range other.Faults {
 		r.measure(f, m)

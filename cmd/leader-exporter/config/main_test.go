@@ -1,9 +1,0 @@
-package config
-
-import (
-	"testing"
-
-	"github.com/plexsphere/leader-exporter/internal/testing/cleanenv"
-)
-
-func TestMain(m *testing.M) { cleanenv.Main(m) }
