@@ -36,8 +36,7 @@ type Lock struct {
 	Databases []string
 	// ExpectedApplicationNames are patterns for the application_name of holders. A * matches any characters, and
 	// everything else stands for itself. What package leader adds, a "/" and the name of the replica, need not match. A
-	// holder that matches none of the patterns is Foreign. If empty, no holder is Foreign. For older programs, a pattern
-	// also matches whatever it matches in [path.Match].
+	// holder that matches none of the patterns is Foreign. If empty, no holder is Foreign.
 	ExpectedApplicationNames []string
 	// CheckInterval is how often the leader sends a statement on the lock's session, or NoHeartbeat. A holder that is
 	// silent for two intervals does not lead. Zero means that Config.CheckInterval applies.

@@ -12,7 +12,7 @@ const maxApplicationName = 63
 // the replica to an application_name. So a pattern also matches if it matches what is before a "/".
 func isExpected(name string, patterns []string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		return matches(name, pattern) || matches(name, pattern+"/*") || matchesAsPath(name, pattern) ||
+		return matches(name, pattern) || matches(name, pattern+"/*") ||
 			len(name) >= maxApplicationName && couldMatch(name, pattern)
 	})
 }

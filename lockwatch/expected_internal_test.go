@@ -21,12 +21,7 @@ func TestPatternsMatchApplicationNamesAsAPersonReadsThem(t *testing.T) {
 		{"a*b*b*c", []string{"abbc", "a-b-b-b-c"}, []string{"abc", "abbcd", "bbc"}},
 		{"api [eu]: ?", []string{"api [eu]: ?", "api [eu]: ?/api-7d9f"}, []string{"api x: 1", "api [eu]: 1"}},
 		{`api\d.+`, []string{`api\d.+`}, []string{"api7"}},
-
-		// the syntax of path.Match
-		{"api-?", []string{"api-1", "api-1/host", "api-?"}, []string{"api-", "api-12", "api-12/host", "x/api-1"}},
-		{"eu/api-[0-9]*", []string{"eu/api-1", "eu/api-12/host"}, []string{"eu/api-x", "eu"}},
-		{"api-[", []string{"api-["}, []string{"api-1"}},
-		{"s[0-9]-api", []string{"s1-a" + pod}, []string{"sx-a" + pod, "s1-a/host"}},
+		{"api-?", []string{"api-?"}, []string{"api-1"}},
 
 		// 63 bytes
 		{"shop-api", []string{"shop" + pod}, []string{"shed" + pod, "shop-api-" + pod[1:55]}},

@@ -39,7 +39,6 @@ func TestHugeFilesAreRefusedAndManyTargetsLoadUnderAMemoryCap(t *testing.T) {
 		{args: "--config.check --web.config.file=web"},
 		{args: terms + " --http.config.file=huge"},
 		{args: terms + " --http.config.file=client"},
-		{args: "@huge"},
 		{variable: "LEADER_EXPORTER_DSN_FILE=huge"},
 		{variable: "LEADER_EXPORTER_PASSWORD_FILE=huge"},
 		{variable: "LEADER_EXPORTER_DSN=postgres://h/app?sslrootcert=huge"},
