@@ -58,7 +58,6 @@ func TestResponsesMatchTheOpenAPIFile(t *testing.T) {
 		"/api/v1/terms?from=2026-12-02T00:00:00Z&to=2026-12-01T00:00:00Z": 400,
 		"/api/v1/jobs":                                                    200,
 		"/api/v1/jobs?pid=7":                                              400,
-		"/api/v1/events?pid=7":                                            400,
 		"/api/v1/openapi.yaml":                                            200,
 	} {
 		response := r.get(query)
@@ -106,7 +105,7 @@ func TestSchemasMatchTheGoTypes(t *testing.T) {
 		},
 		"jobs": {response("/api/v1/jobs"), web.JobsResponse{}},
 		"Job":  {schema("Job"), jobs.Job{}}, "JobsProblem": {schema("JobsProblem"), jobs.Problem{}},
-		"Gap": {schema("Gap"), history.Gap{}}, "Removed": {schema("Removed"), status.Removed{}},
+		"Gap":  {schema("Gap"), history.Gap{}},
 		"Term": {schema("Term"), status.Term{}}, "Problem": {schema("Problem"), web.Problem{}},
 	} {
 		if allowsMore := tc.schema.AdditionalProperties.Has; allowsMore != nil && !*allowsMore {

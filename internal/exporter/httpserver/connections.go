@@ -31,9 +31,8 @@ type connections struct {
 }
 
 type connection struct {
-	idleSince   time.Time // zero if it is not idle; in the future during minClientTime
-	unread      int       // in bytes
-	hasStreamed bool
+	idleSince time.Time // zero if it is not idle; in the future during minClientTime
+	unread    int       // in bytes
 }
 
 // newConnections leaves half of the files that the process may open for databases, history and configuration.
@@ -47,7 +46,6 @@ type connectionKey struct{}
 // limit applies the limits to a server, which must not have started yet.
 func (c *connections) limit(server *http.Server) {
 	server.Handler = c.buffered(server.Handler)
-	server.RegisterOnShutdown(c.closeStreams)
 	server.ConnState = c.stateChanged
 	server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, connectionKey{}, conn)

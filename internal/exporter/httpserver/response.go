@@ -13,8 +13,6 @@ type response struct {
 	http.ResponseWriter
 	status int
 	body   bytes.Buffer
-
-	onStream func() // called at the first flush
 }
 
 // WriteHeader implements [http.ResponseWriter].
@@ -44,7 +42,7 @@ func (r *response) send() {
 	_, _ = r.ResponseWriter.Write(r.body.Bytes())
 }
 
-// buffered sends a response only after next has finished it. So next never waits for a client, unless it flushes.
+// buffered sends a response only after next has finished it. So next never waits for a client.
 func (c *connections) buffered(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, _ := r.Context().Value(connectionKey{}).(net.Conn)
@@ -55,7 +53,7 @@ func (c *connections) buffered(next http.Handler) http.Handler {
 			c.update(conn, time.Time{}, 0)
 		}
 
-		buffer := &response{ResponseWriter: w, onStream: func() { c.markStream(conn) }}
+		buffer := &response{ResponseWriter: w}
 		next.ServeHTTP(buffer, r)
 
 		size = buffer.body.Cap()

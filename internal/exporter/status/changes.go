@@ -14,12 +14,8 @@ type Changes struct {
 // lockID identifies a lock in a database. While a target is down, datname is empty.
 type lockID struct{ lock, datname string }
 
-// Removed is a lock or a target that is no longer watched. An empty name means all.
-type Removed struct {
-	Target  string `json:"target"`
-	Datname string `json:"datname,omitempty"`
-	Lock    string `json:"lock,omitempty"`
-}
+// Removed is a lock that is no longer watched. An empty Datname means all databases.
+type Removed struct{ Target, Datname, Lock string }
 
 // String describes the removal in one line.
 func (r Removed) String() string {

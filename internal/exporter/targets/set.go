@@ -30,7 +30,6 @@ type Set struct {
 	targets         atomic.Pointer[[]status.Target] // sorted by name
 	readers         atomic.Pointer[[]*jobs.Reader]  // in the same order
 	metrics         atomic.Pointer[collector.Collector]
-	observer        atomic.Pointer[Observer]
 	reloadSucceeded prometheus.Gauge
 	reloadedAt      prometheus.Gauge
 
@@ -160,7 +159,6 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 		Resume: s.history.OpenTerms(r.target.Name),
 		OnSnapshot: func(snapshot lockwatch.Snapshot) {
 			s.history.Record(r.target.Name, snapshot)
-			s.notePoll(r.target, snapshot)
 			if !r.target.Jobs.Off {
 				r.jobs.Note(snapshot)
 			}
@@ -208,7 +206,7 @@ func (s *Set) publish() {
 	}
 
 	s.readers.Store(&readers)
-	s.noteRemoved(s.targets.Swap(&targets))
+	s.targets.Store(&targets)
 	s.metrics.Store(collector.New(collected))
 }
 

@@ -4,7 +4,6 @@
 //	GET /api/v1/locks         who holds each lock now
 //	GET /api/v1/terms         who held each lock before, newest first, in pages
 //	GET /api/v1/jobs          the scheduled jobs, problems first
-//	GET /api/v1/events        changes as server-sent events; deprecated
 //	GET /api/v1/openapi.yaml  the description of the API
 //	GET /metrics              the metrics of the targets, the locks and this process
 //	GET /-/healthy, /-/ready  whether the process runs

@@ -27,7 +27,6 @@ type Config struct {
 	Jobs    func() []*jobs.Reader  // of the current targets; nil shows no jobs
 	Metrics prometheus.Collector   // metrics of the targets
 	History History
-	Events  *Events                     // nil refuses the deprecated event stream
 	Reload  func(context.Context) error // reloads the configuration; nil if clients may not do that
 	Pprof   bool                        // serve profiles of this process
 	Version string                      // for the status page
@@ -65,7 +64,6 @@ func New(cfg Config) http.Handler {
 	}
 	mux.Handle("GET /api/v1/jobs", h.withJobs(apiPatience, pages.limit(http.HandlerFunc(h.jobs))))
 	mux.HandleFunc("/api/v1/jobs", methodNotAllowed)
-	h.handleEvents(mux, pages)
 	mux.HandleFunc("/api/", notFound)
 
 	mux.Handle("GET /metrics", make(semaphore, runtime.GOMAXPROCS(0)).limit(newMetricsHandler(cfg)))
