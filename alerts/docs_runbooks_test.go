@@ -17,8 +17,7 @@ func TestAlertsAndRunbooksMatch(t *testing.T) {
 	}
 	// Grafana has all alerts of Prometheus, and one of its own.
 	rules := provisioned(t, alerts.Params{}).Rules
-	replaced := []string{"BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed"} // deployed rules link to them
-	if len(files) != len(rules)+len(replaced) {
+	if len(files) != len(rules) {
 		t.Errorf("%d runbooks and %d alerts", len(files), len(rules))
 	}
 	for _, rule := range rules {

@@ -10,7 +10,6 @@ import (
 
 func TestShippedRulesUseDefaultParams(t *testing.T) {
 	golden.Require(t, "../../deploy/prometheus/"+shipped, mustRules(t, alerts.Params{}))
-	golden.Require(t, "../"+shipped, mustRules(t, alerts.Params{}))
 }
 
 // The Prometheus Operator scrapes and evaluates every 30 seconds by default.

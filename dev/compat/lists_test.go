@@ -46,10 +46,6 @@ func generatedLists() []string { return []string{"metrics.txt", "alerts.txt", "f
 func checkLists(t *testing.T, release, today string) {
 	for _, list := range generatedLists() {
 		offered := listed(t, list, today)
-		if list == "alerts.txt" { // docs/upgrade-older.md says what replaces these
-			offered = append(offered, "BackgroundLeaderMetricsAbsent", "BackgroundLeaderUnclaimed")
-			offered = append(offered, matches(`- record: (\S+)`, read(t, root, "deploy/prometheus/deprecated.rules.yaml"))...)
-		}
 		for _, line := range listed(t, list, release) {
 			if !slices.Contains(offered, line) {
 				t.Errorf("%s: %s is gone", list, line)

@@ -161,26 +161,15 @@ func TestConnectionStringsVerifyTheServer(t *testing.T) {
 	}
 }
 
-// Released programs and shipped files link to these places.
-func TestLinksOfReleasesWork(t *testing.T) {
+// Programs and shipped files that are not Markdown link to these places.
+func TestLinksOfShippedFilesWork(t *testing.T) {
 	texts := documents(t)
 	for _, link := range []string{
-		"alert-limits.md", "alert-reference.md", "alerts.md", "background.md", "command-line.md#flags",
-		"configuration.md#the-exporters-file", "gauge.md", "high-availability.md",
-		"install.md#container-image", "install.md#kubernetes", "kubernetes.md#flux", "kubernetes.md#names",
-		"leader.md", "loops.md", "metrics.md", "schedule.md",
-		"performance.md", "upgrade.md#if-you-come-from-880da74", "upgrade.md#if-you-come-from-release-1",
-		"upgrade.md#if-you-come-from-release-5", "upgrade-older.md#if-you-come-from-release-1",
-		"upgrade-older.md#if-you-come-from-release-5",
-		"alerts.md#load-the-rules", "alerts.md#route", "doctor.md#send-a-test-alert", "install.md#get-paged",
-		"install.md#scrape-it-with-prometheus", "background.md#size-the-pool", "configuration.md#connection-pool",
-		"high-availability.md#connection-string", "loops.md#give-long-jobs-more-time",
-		"loops.md#hand-over-during-a-deployment", "loops.md#in-kubernetes", "schedule.md#the-tables",
-		"runbooks/BackgroundLeaderMissing.md#roll-back-or-hand-over", "alert-reference.md#other-rule-evaluators",
-		"doctor.md#victoriametrics-and-other-stores", "maintenance.md#remove-a-deployment",
+		"command-line.md#flags", "configuration.md#the-exporters-file", "install.md#container-image",
+		"jobs.md#pause-a-job", "kubernetes.md#connect-through-a-sidecar", "kubernetes.md#flux", "kubernetes.md#names",
 	} {
 		document, fragment, _ := strings.Cut("docs/"+link, "#")
-		if text, exists := texts[document]; !exists || fragment != "" && !anchors(text)[fragment] {
+		if !anchors(texts[document])[fragment] {
 			t.Errorf("docs/%s is gone", link)
 		}
 	}
