@@ -31,9 +31,7 @@ func equivalentMutants() map[string]map[string]string {
 			"number 13, 0, becomes -1":     young,
 			"number 15, 0, becomes -1":     young,
 			"number 15, 0, becomes 1":      young,
-			"operator 32, *, becomes +":    young,
-
-			"range 22, 2m10s, becomes 65000ms": "the holders count for the rest of the range, which is less than the wait",
+			"operator 31, *, becomes +":    young,
 		},
 		"BackgroundLeaderMultiple": {"comparison 2, <, becomes <=": "the line above has taken equal values"},
 		"BackgroundLeaderPhantom":  withLocks(map[string]string{}, 2, 3),

@@ -45,7 +45,7 @@ func (w *world) exportLock(x *watcher, now int, export exportFunc) {
 	if w.exporterIs == unscraped || w.exporterLives != (span{}) && !w.exporterLives.has(now) {
 		return
 	}
-	term, isNew, isUp := w.lockTerm(now), w.exporterIs != gaugeOnly, !w.databaseDown.has(now)
+	term, isUp := w.lockTerm(now), !w.databaseDown.has(now)
 	isKnown := w.showsLock(now) && (w.readings == nil || w.readings(now))
 	isHeld := term != nil || w.stranger.has(now)
 	metric := func(present bool, name, labels string, value int) {
@@ -57,16 +57,16 @@ func (w *world) exportLock(x *watcher, now int, export exportFunc) {
 	metric(true, "up", ofTarget, one(isUp))
 	metric(isUp, "database_in_recovery", ofTarget, one(w.standby.has(now)))
 	metric(x.hasSeen, "terms_total", ofLock, x.terms)
-	metric(x.hasSeen && isNew, "led_seconds_total", ofLock, x.led)
-	metric(x.hasSeen && isNew, "gaps_total", ofLock, x.gaps)
-	metric(x.hasSeen && isNew, "last_gap_seconds", ofLock, x.lastGap)
-	metric(x.hasSeen && isNew, "last_gap_end_timestamp_seconds", ofLock, x.gapEnds)
+	metric(x.hasSeen, "led_seconds_total", ofLock, x.led)
+	metric(x.hasSeen, "gaps_total", ofLock, x.gaps)
+	metric(x.hasSeen, "last_gap_seconds", ofLock, x.lastGap)
+	metric(x.hasSeen, "last_gap_end_timestamp_seconds", ofLock, x.gapEnds)
 	metric(isKnown, "held", ofLock, one(isHeld))
-	metric(isKnown && isNew, "timeline", ofLock+`,system_identifier="7"`, 2-one(w.oldPrimary.has(now)))
-	metric(isKnown && isNew, "led", ofLock, one(term != nil))
+	metric(isKnown, "timeline", ofLock+`,system_identifier="7"`, 2-one(w.oldPrimary.has(now)))
+	metric(isKnown, "led", ofLock, one(term != nil))
 	metric(isKnown && term != nil, "holder_heartbeat_age_seconds", ofLock, now%checkInterval)
 	metric(isKnown && w.stranger.has(now), "holder_heartbeat_age_seconds", ofLock, now-w.stranger[0])
-	if isKnown && isNew && term != nil {
+	if isKnown && term != nil {
 		export("leader_lock_term_age_seconds", ofLock, now-term[0])
 	}
 	if isKnown && w.ofLock != nil {

@@ -19,7 +19,6 @@ func (s span) has(minute int) bool { return s[0] <= minute && minute < s[1] }
 // process is a replica with one loop.
 type process struct {
 	lives, leads span
-	old          bool // its release does not say when loops are due
 	removed      bool // its release does not have the loop
 }
 
@@ -45,8 +44,6 @@ type loopStory struct {
 	unstarted bool // nobody calls Run
 	planned   span
 	blind     span // Prometheus is down
-
-	withoutGauges bool // the replicas are of 5bc919b: they say neither when a pass began nor how many failed in a row
 
 	alert string // the only one that fires, without BackgroundLoop
 	fires span   // it begins in the ten minutes before this span, lasts, and ends in the ten minutes after it
@@ -142,12 +139,12 @@ func (s loopStory) play(p process, row int, export func(name, labels string, min
 		metric(true, "ticks_total", `,result="ok"`, l.ok)
 		metric(true, "ticks_total", `,result="error"`, l.failed)
 		metric(l.ok > 0, "last_success_timestamp_seconds", "", l.success*seconds)
-		metric(!p.old && (!job || leads), "due_timestamp_seconds", "", due*seconds)
-		metric(!p.old && !job, "interval_seconds", "", s.every*seconds)
+		metric(!job || leads, "due_timestamp_seconds", "", due*seconds)
+		metric(!job, "interval_seconds", "", s.every*seconds)
 		metric(s.timeout > 0, "timeout_seconds", "", s.timeout*seconds)
 		metric(job, "missed_total", "", 0)
-		metric(!p.old && !s.withoutGauges, "consecutive_failures", "", l.inARow)
-		metric(!p.old && !s.withoutGauges && l.began > 0, "pass_start_timestamp_seconds", "", l.began*seconds)
+		metric(true, "consecutive_failures", "", l.inARow)
+		metric(l.began > 0, "pass_start_timestamp_seconds", "", l.began*seconds)
 	}
 	return l.due
 }

@@ -37,8 +37,7 @@ type ruler struct {
 	alerts.Params
 	evaluation int
 	only       string        // the alerts to load; empty means all
-	release    string        // whose rules to load instead
-	instead    []shippedRule // or these
+	instead    []shippedRule // the rules to load instead
 	stateless  bool          // without recording rules, and as if the ruler did not see ALERTS
 }
 
@@ -79,9 +78,6 @@ func (r ruler) tell(t *testing.T, end int, stories []story) {
 	rules := mustRules(t, r.Params)
 	if r.only != "" {
 		rules = ruleFile(t, rulesFor(t, r.Params, r.only))
-	}
-	if r.release != "" {
-		rules = readFile(t, "../dev/compat/testdata/releases/"+r.release+"/rules.yaml")
 	}
 	if r.instead != nil {
 		rules = ruleFile(t, r.instead)

@@ -23,8 +23,7 @@ type release int
 
 const (
 	current   release = iota
-	withTerms         // 5bc919b
-	gaugeOnly         // older ones, and programs that export only the gauge
+	gaugeOnly         // replicas that export only the gauge
 	unscraped
 )
 

@@ -46,9 +46,6 @@ func tickerStories() []loopStory {
 		{name: "replica with the last success is gone", every: 3 * hour, processes: leaders(0, 190, 380)},
 		{name: "ticker is removed", every: 10, processes: append(leaders(0, 15),
 			process{lives: span{15, 90}, leads: span{15, 90}, removed: true})},
-		{name: "older release leads", every: 10, processes: []process{
-			{lives: span{0, 90}, leads: span{0, 90}, old: true}, {lives: span{30, 90}},
-		}},
 	}
 }
 
@@ -127,38 +124,6 @@ func TestEachFaultOfALoopFiresOneAlert(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			s.check(t, rules)
-		})
-	}
-}
-
-// Replicas of older releases have fewer metrics. A lasting fault still opens a ticket, though not always the best one.
-func TestOlderLoopsFireAnAlertToo(t *testing.T) {
-	t.Parallel()
-	rules := rulesFor(t, alerts.Params{}, "BackgroundLoopFailing BackgroundLoopOverdue BackgroundLoopStalled")
-	old := func(end int) []process { return []process{{lives: span{0, end}, leads: span{0, end}, old: true}} }
-	stories := []loopStory{
-		{name: "hourly", every: hour, fails: span{0, day}, processes: old(200), fires: span{130, 200}},
-		{name: "frequent", every: 1, fails: span{20, day}, processes: old(60), fires: span{35, 60}},
-		{
-			name: "daily, and its next process knows nothing", every: day, fails: span{0, 2 * day}, withoutGauges: true,
-			processes: leaders(0, 26*hour, 27*hour), fires: span{26*hour + 10, 27 * hour},
-		},
-		{name: "hanging", every: 1, takes: day, processes: old(60), fires: span{25, 60}},
-	}
-	for _, s := range slices.Concat(tickerStories(), jobStories()) {
-		if s.withoutGauges = true; s.alert != "" && s.end() < day {
-			s.fires[0] += 5
-			stories = append(stories, s)
-		}
-	}
-	for _, s := range stories {
-		t.Run(s.name, func(t *testing.T) {
-			t.Parallel()
-			var checks strings.Builder
-			for minute := s.fires[0]; minute < s.fires[1]; minute += 5 {
-				fmt.Fprintf(&checks, "\n      - {expr: 'absent(ALERTS{alertstate=\"firing\"})', eval_time: %dm}", minute)
-			}
-			s.run(t, rules, checks.String())
 		})
 	}
 }

@@ -53,23 +53,19 @@ func TestLongLastingFaultOfAJobKeepsItsTicket(t *testing.T) {
 }
 
 // A job that only a standby has ever had opens a ticket an hour after it fell due, and only while that standby lives.
-// The rules of a23ae78 know nothing of it.
 func TestLongJobThatNoLeaderHasHadOpensATicketAfterAnHour(t *testing.T) {
 	t.Parallel()
 	const anHourLate, end = begins + hour*minute, 90 * minute
 	canary := func(withdrawn int) job {
 		return job{every: 5 * minute, lacking: true, unstored: true, withdrawn: withdrawn}
 	}
-	var stories, silent []story
+	var stories []story
 	for _, witnesses := range []string{"replicas", "both"} {
 		stays := canary(0).heardFrom(witnesses, "standby stays", end)
 		long := canary(80*minute).heardFrom(witnesses, "long canary", end)
 		healthy := []story{
 			canary(anHourLate).heardFrom(witnesses, "withdrawn canary", end),
 			job{every: 5 * minute, takes: 10, unreadable: true}.heardFrom(witnesses, "standby cannot read", end),
-		}
-		if witnesses == "both" {
-			silent = append(append(silent, healthy...), stays)
 		}
 		stays.must, stays.over = map[string]span{loopOverdue: {anHourLate + 8*minute, forever}}, anHourLate
 		long.must, long.over = map[string]span{loopOverdue: {anHourLate + 8*minute, 80 * minute}}, 84*minute
@@ -78,5 +74,4 @@ func TestLongJobThatNoLeaderHasHadOpensATicketAfterAnHour(t *testing.T) {
 		stories = append(append(stories, healthy...), stays, long, failed)
 	}
 	ruler{evaluation: 2 * minute, only: allAlerts(t)}.tell(t, end, stories)
-	ruler{evaluation: 2 * minute, release: "a23ae78"}.tell(t, end, silent)
 }

@@ -27,9 +27,6 @@ func lostLeaders(interval int) []story {
 	failing.exporters[0].away = span{10 * minute, 10*minute + interval}
 	restarted.exporters[0].restarts = 11 * minute
 
-	oldShop, oldDown := shop, down
-	oldShop.exporterIs, oldDown.exporterIs = gaugeOnly, gaugeOnly
-
 	const alert = missing + "accounts"
 	page := lasts(alert, interval+2*minute+15)
 	return []story{
@@ -37,10 +34,6 @@ func lostLeaders(interval int) []story {
 		{name: "two targets", world: watching(shop, elsewhere), must: page},
 		{name: "all databases", world: watching(ledDuring("", "postgres"), shop, accounts), must: page},
 		{name: "one of two servers is down", world: watching(shop, down), must: page, once: []string{targetDown}},
-		{
-			name: "the same with an old exporter", world: watching(oldShop, oldDown), must: page,
-			once: []string{targetDown},
-		},
 		{
 			name: "no leader after a failover", world: watching(shop, demoted, ledDuring("", "accounts")), must: page,
 			once: []string{onStandby},

@@ -160,12 +160,14 @@ func serverWith(target, lock, reason, failures string) []lastSamples {
 	server := fmt.Sprintf(`instance="x",target=%q`, target)
 	lock = server + `,lock="background-leader",` + lock
 	terms := lastSamples{"leader_lock_terms_total", lock, "1"}
+	led := lastSamples{"leader_lock_led_seconds_total", lock, "1"}
 	if reason == "" {
-		return []lastSamples{terms, {"leader_lock_up", server, "1"}, {"leader_lock_led", lock, "1"}}
+		return []lastSamples{terms, led, {"leader_lock_up", server, "1"}, {"leader_lock_led", lock, "1"}}
 	}
 
 	return []lastSamples{
 		terms,
+		led,
 		{"leader_lock_up", server, "0"},
 		{"leader_exporter_poll_failures_total", server + `,reason="` + reason + `"`, failures},
 	}

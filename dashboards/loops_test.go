@@ -67,7 +67,6 @@ func TestWorkHasOneLineAmongTheProblems(t *testing.T) {
 		"a long run that the exporter sees": {due(0), runs, limit, began(2000), late},
 		"within the limit":                  {due(0), runs, limit, began(2000), failed("a", 0)},
 		"a former leader has failed":        {due(0), runs, limit, began(2000), failed("a", 0), failed("b", 3)},
-		"an old replica within the limit":   {due(2000), runs, limit},
 		"only a standby says that it is":    {due(4000), on("b", "due_timestamp_seconds", 0)},
 	}, overdue: {
 		"due for 16 minutes":              {due(2640)},

@@ -69,12 +69,6 @@ tests:
       - {series: 'leader_lock_led_seconds_total{deployment="replica-leads", instance="x", target="main", datname="accounts", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="replica-leads", instance="x", target="main", datname="accounts", lock="background-leader"}', values: '0x10'}
       - {series: 'plexsphere_background_leader{deployment="replica-leads", instance="a"}', values: '1x10'}
-      # This exporter has neither leader_lock_led nor its counter.
-      - {series: 'leader_lock_terms_total{deployment="old-exporter", instance="x", target="main", datname="shop", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_held{deployment="old-exporter", instance="x", target="main", datname="shop", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_up{deployment="old-exporter", instance="x", target="main"}', values: '1x10'}
-      - {series: 'leader_lock_terms_total{deployment="old-exporter", instance="y", target="main", datname="accounts", lock="background-leader"}', values: '1x3 stale _ 1x4'}
-      - {series: 'leader_lock_up{deployment="old-exporter", instance="y", target="main"}', values: '0x3 stale _ 0x4'}
     promql_expr_test:
       - expr: sum by (deployment, election, datname) (count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1d]))
         eval_time: 10m
@@ -83,7 +77,6 @@ tests:
           - {labels: '{deployment="server-down", datname="accounts"}', value: 8}
           - {labels: '{deployment="failed-scrape", datname="accounts"}', value: 9}
           - {labels: '{deployment="down-and-failed-scrape", datname="accounts"}', value: 9}
-          - {labels: '{deployment="old-exporter", datname="accounts"}', value: 9}
   - name: a database has its own page only if it has had a leader, and another one has too
     interval: 1m
     input_series:
@@ -100,14 +93,6 @@ tests:
       - {series: 'leader_lock_terms_total{deployment="psql", instance="x", target="main", datname="postgres", lock="migrations"}', values: '1x10'}
       - {series: 'leader_lock_led_seconds_total{deployment="psql", instance="x", target="main", datname="postgres", lock="migrations"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="psql", instance="x", target="main", datname="postgres", lock="migrations"}', values: '0x10'}
-      - {series: 'leader_lock_terms_total{deployment="old-exporter", instance="x", target="main", datname="shop", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_held{deployment="old-exporter", instance="x", target="main", datname="shop", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_terms_total{deployment="old-exporter", instance="x", target="main", datname="orders", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_held{deployment="old-exporter", instance="x", target="main", datname="orders", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_up{deployment="old-exporter", instance="x", target="main"}', values: '1x10'}
-      - {series: 'leader_lock_terms_total{deployment="old-exporter", instance="x", target="b", datname="idle", lock="background-leader"}', values: '0x10'}
-      - {series: 'leader_lock_terms_total{deployment="old-exporter", instance="x", target="b", datname="idle", lock="migrations"}', values: '1x10'}
-      - {series: 'leader_lock_up{deployment="old-exporter", instance="x", target="b"}', values: '0x10'}
       # Neither a copy, an unused database, another lock nor another election is a second database.
       - {series: 'leader_lock_terms_total{deployment="single", instance="x", target="main", datname="accounts", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led_seconds_total{deployment="single", instance="x", target="main", datname="accounts", lock="background-leader"}', values: '1x10'}
@@ -124,7 +109,6 @@ tests:
       - {series: 'leader_lock_terms_total{deployment="single", instance="x", target="main", datname="shop", lock="migrations"}', values: '1x10'}
       - {series: 'leader_lock_led_seconds_total{deployment="single", instance="x", target="main", datname="shop", lock="migrations"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="single", instance="x", target="main", datname="shop", lock="migrations"}', values: '1x10'}
-      - {series: 'leader_lock_terms_total{deployment="single", instance="x", target="main", datname="shop", lock="older"}', values: '1x10'}
       - {series: 'leader_lock_terms_total{deployment="single", election="mail", instance="x", target="main", datname="orders", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led_seconds_total{deployment="single", election="mail", instance="x", target="main", datname="orders", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="single", election="mail", instance="x", target="main", datname="orders", lock="background-leader"}', values: '1x10'}
@@ -150,9 +134,6 @@ tests:
       - {series: 'leader_lock_led_seconds_total{deployment="shop-is-dropped", instance="x", target="main", datname="accounts", lock="background-leader"}', values: '1x10'}
       - {series: 'leader_lock_led{deployment="shop-is-dropped", instance="x", target="main", datname="accounts", lock="background-leader"}', values: '0x10'}
       - {series: 'leader_lock_up{deployment="shop-is-dropped", instance="x", target="main"}', values: '1x10'}
-      - {series: 'leader_lock_terms_total{deployment="old-shop-is-removed", instance="x", target="main", datname="shop", lock="background-leader"}', values: '1 stale'}
-      - {series: 'leader_lock_terms_total{deployment="old-shop-is-removed", instance="x", target="b", datname="accounts", lock="background-leader"}', values: '1x10'}
-      - {series: 'leader_lock_up{deployment="old-shop-is-removed", instance="x", target="b"}', values: '0x10'}
     promql_expr_test:
       - expr: sum by (deployment, election, datname) (count_over_time(ALERTS{alertname="BackgroundLeaderMissing", alertstate="firing"}[1d]))
         eval_time: 9m30s
@@ -164,8 +145,6 @@ tests:
           - {labels: '{deployment="none-ever-led"}', value: 8}
           - {labels: '{deployment="shop-is-dropped"}', value: 5}
           - {labels: '{deployment="shop-is-dropped", datname="accounts"}', value: 8}
-          - {labels: '{deployment="old-shop-is-removed"}', value: 8}
-          - {labels: '{deployment="old-shop-is-removed", datname="accounts"}', value: 8}
   - name: the text names no holder and no server of another database
     interval: 1m
     input_series:

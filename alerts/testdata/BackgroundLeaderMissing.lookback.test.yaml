@@ -18,9 +18,6 @@ tests:
       - {series: 'leader_lock_terms_total{deployment="rare-readings", lock="background-leader"}', values: '1x45'}
       - {series: 'leader_lock_led{deployment="rare-readings", lock="background-leader"}', values: '1 stale'}
       - {series: 'leader_lock_up{deployment="rare-readings"}', values: '1x45'}
-      - {series: 'leader_lock_terms_total{deployment="older-exporter", lock="background-leader"}', values: '1x45'}
-      - {series: 'leader_lock_held{deployment="older-exporter", lock="background-leader"}', values: '1 stale'}
-      - {series: 'leader_lock_up{deployment="older-exporter"}', values: '1x45'}
       - {series: 'plexsphere_background_leader{deployment="crash-after-outage", instance="a"}', values: '1 stale'}
       - {series: 'plexsphere_background_leader{deployment="crash-after-outage", instance="b"}', values: '_x42 1x3'}
       - {series: 'leader_lock_term_age_seconds{deployment="crash-after-outage", lock="background-leader"}', values: '_x42 5x3'}

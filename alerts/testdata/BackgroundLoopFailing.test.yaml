@@ -133,37 +133,6 @@ tests:
         exp_samples:
           - {labels: '{loop="fails-every-4m"}', value: 6}
           - {labels: '{loop="job-becomes-ticker"}', value: 2}
-  - name: a replica lacks the gauge of failures in a row
-    interval: 1m
-    input_series:
-      - {series: 'plexsphere_background_leader{deployment="prod", instance="a"}', values: '1x13'}
-      - {series: 'plexsphere_background_leader{deployment="prod", election="billing", instance="a"}', values: '0x13'}
-      - {series: 'plexsphere_background_leader{deployment="prod", instance="b"}', values: '0x9 stale _ 0x1'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="broken", result="panic"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="stage", instance="b", loop="broken", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="stage", instance="b", loop="broken", result="ok"}', values: '0x13'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="cut-short", result="lost"}', values: '0+1x13'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="cut-short", result="error"}', values: '0x13'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="due", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="due"}', values: '0+60x13'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="retried", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_due_timestamp_seconds{deployment="prod", instance="a", loop="retried"}', values: '9000x13'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="has-gauge", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_consecutive_failures{deployment="prod", instance="a", loop="has-gauge"}', values: '0x13'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="gone", loop="removed", result="error"}', values: '0 1x3 stale'}
-      - {series: 'plexsphere_background_leader{deployment="prod", instance="c"}', values: '0 stale'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="c", loop="left-election", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="b", loop="standby", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="succeeds-every-8m", result="error"}', values: '0 1x12'}
-      - {series: 'plexsphere_background_loop_ticks_total{deployment="prod", instance="a", loop="succeeds-every-8m", result="ok"}', values: '0 1x7 2x4'}
-    promql_expr_test:
-      - expr: sum by (deployment, loop) (count_over_time(ALERTS{alertname="BackgroundLoopFailing", alertstate="firing"}[1h]))
-        eval_time: 13m
-        exp_samples:
-          - {labels: '{deployment="prod", loop="broken"}', value: 3}
-          - {labels: '{deployment="stage", loop="broken"}', value: 3}
-          - {labels: '{deployment="prod", loop="due"}', value: 3}
-          - {labels: '{deployment="prod", loop="left-election"}', value: 1}
   - name: no work counts as failing during planned downtime
     interval: 1m
     input_series:

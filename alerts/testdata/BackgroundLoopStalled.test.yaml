@@ -57,11 +57,6 @@ tests:
       - {series: 'plexsphere_background_loop_due_timestamp_seconds{loop="late"}', values: '0x24'}
       - {series: 'plexsphere_background_loop_pass_start_timestamp_seconds{loop="late"}', values: '_x2 120x2 stale _ 120x17'}
       - {series: 'plexsphere_background_loop_timeout_seconds{loop="late"}', values: '300x4 stale _ 300x17'}
-      # An older release does not say when the pass began.
-      - {series: 'plexsphere_background_loop_running{loop="older"}', values: '1x24'}
-      - {series: 'plexsphere_background_loop_ticks_total{loop="older"}', values: '0x24'}
-      - {series: 'plexsphere_background_loop_due_timestamp_seconds{loop="older"}', values: '0x2 stale _ 0x19'}
-      - {series: 'plexsphere_background_loop_timeout_seconds{loop="older"}', values: '300x24'}
       - {series: 'plexsphere_background_loop_running{loop="within-timeout"}', values: '1x24'}
       - {series: 'plexsphere_background_loop_ticks_total{loop="within-timeout"}', values: '0x24'}
       - {series: 'plexsphere_background_loop_pass_start_timestamp_seconds{loop="within-timeout"}', values: '0x24'}
@@ -71,7 +66,6 @@ tests:
         eval_time: 24m
         exp_samples:
           - {labels: '{loop="late"}', value: 3}
-          - {labels: '{loop="older"}', value: 5}
   - name: the work already has a ticket
     interval: 1m
     input_series:

@@ -13,7 +13,7 @@ const (
 	replicasSay = `sum by (deployment, election) (
   max by (deployment, election, instance) (plexsphere_background_leader{})
 )`
-	// databaseSays falls back on the lock, because older exporters and sql_exporter only know whether it is held.
+	// databaseSays falls back on the lock, because sql_exporter only knows whether it is held.
 	databaseSays = `max by (deployment, election) (leader_lock_led{} or leader_lock_held{})`
 	unreachable  = `max by (deployment, target) (leader_lock_up{}) == 0`
 	// standbys leaves out replicas that have failed to ask for the lock lately.
