@@ -75,7 +75,6 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 // Locks returns the current state of the locks that match the filter, and of their targets.
 func (c *Client) Locks(ctx context.Context, f Filter) (Locks, error) {
 	query := f.query()
-	query.Del("datname") // older exporters would omit the locks of a target that is down
 	answer, err := deduplicate(ctx, c, "locks?"+query.Encode(), func(ctx context.Context) (answer Locks, err error) {
 		err = c.get(ctx, "api/v1/locks", query, &answer)
 		return answer, err

@@ -16,8 +16,8 @@ type Jobs struct {
 type Job struct {
 	Target             string     `json:"target"`
 	Datname            string     `json:"datname"`
-	Schema             string     `json:"schema"` // empty with an older exporter
-	Lock               string     `json:"lock"`   // empty if no configured lock has the key
+	Schema             string     `json:"schema"`
+	Lock               string     `json:"lock"` // empty if no configured lock has the key
 	Key                string     `json:"key"`
 	Name               string     `json:"name"`
 	Spec               string     `json:"spec"`

@@ -37,14 +37,11 @@ type Lock struct {
 	Error   string            `json:"error"`
 	At      *time.Time        `json:"at"` // end of the last poll, by the exporter's clock
 
-	// Unverified names the grant or setting that the exporter lacks to verify a holder that counts as a leader. Older
-	// exporters never set it.
+	// Unverified names the grant or setting that the exporter lacks to verify a holder that counts as a leader.
 	Unverified string `json:"unverified"`
-	// LeaderlessSince is since when each poll has seen that nobody leads, by the exporter's clock. Older exporters never
-	// set it.
+	// LeaderlessSince is since when each poll has seen that nobody leads, by the exporter's clock.
 	LeaderlessSince *time.Time `json:"leaderless_since"`
-	// LastDatnames has the databases of the lock while Datname is empty, as far as the exporter knows them. Older
-	// exporters never set it.
+	// LastDatnames has the databases of the lock while Datname is empty, as far as the exporter knows them.
 	LastDatnames []string `json:"last_datnames"`
 }
 

@@ -13,18 +13,22 @@ import (
 	"github.com/plexsphere/leader-exporter/grafana-plugin/pkg/plugin"
 )
 
-// doubting returns a data source whose lock has been held since 10:10. The holder's last statement was at 10:50.
-func doubting(t *testing.T, doubt string) *plugin.Datasource {
+// doubting returns a data source whose lock has been held since 10:10. Nobody has led since that time of day, if any.
+func doubting(t *testing.T, doubt, leaderlessSince string) *plugin.Datasource {
 	t.Helper()
+	since := "null"
+	if leaderlessSince != "" {
+		since = `"2026-12-01T` + leaderlessSince + `:00Z"`
+	}
 	const body = `{
 		"targets": [{"target": "eu", "up": true, "poll_interval_seconds": 1}],
 		"locks": [{"target": "eu", "datname": "db", "lock": "l", "verdict": "held", "doubt": %q, "holders": 1,
-			"at": "2026-12-01T11:00:00Z", "holder": {"pid": 1, "application_name": "a", "heartbeat_age_seconds": 600}}],
+			"at": "2026-12-01T11:00:00Z", "leaderless_since": %s, "holder": {"pid": 1, "application_name": "a"}}],
 		"terms": [{"target": "eu", "datname": "db", "lock": "l", "pid": 1, "application_name": "a", "ongoing": true,
 			"start": "2026-12-01T10:10:00Z", "last_seen": "2026-12-01T11:00:00Z"}]}`
 	url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		fmt.Fprintf(w, body, doubt)
+		fmt.Fprintf(w, body, doubt, since)
 	}))
 	return instance(t, backend.DataSourceInstanceSettings{URL: url})
 }
@@ -35,7 +39,7 @@ func TestExporterDecidesWhetherTheHolderLeads(t *testing.T) {
 		"prepared": "10:10", "no_replica": "10:10", "waiting": "10:10", "of_a_newer_exporter": "10:10",
 	} {
 		t.Run(doubt, func(t *testing.T) {
-			d, leads := doubting(t, doubt), leaderlessSince == ""
+			d, leads := doubting(t, doubt, leaderlessSince), leaderlessSince == ""
 			current := ask(t, d, "current", `{}`, at()).Frames[0]
 			well, message := health(t, d)
 			got := map[string]any{

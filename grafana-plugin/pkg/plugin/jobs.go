@@ -48,7 +48,7 @@ func jobsFrame(jobs []exporter.Job) *data.Frame {
 	state.Config.Mappings = data.ValueMappings{data.ValueMapper{
 		"failing": {Color: "red"}, "interrupted": {Color: "red"}, "overdue": {Color: "red"},
 		"paused": {Color: "orange"}, "ok": {Color: "green"},
-		"running": {Color: "blue"}, // the run may hang, which an older exporter never notices
+		"running": {Color: "blue"}, // the run may hang
 	}}
 	// Grafana's default is green, which is wrong for a state that a newer exporter adds.
 	state.Config.Color = map[string]any{"mode": "fixed", "fixedColor": grey}
@@ -64,7 +64,7 @@ func jobsFrame(jobs []exporter.Job) *data.Frame {
 		text("replica", "The replica of the last attempt", func(j exporter.Job) string { return j.Replica }),
 		text("target", "", func(j exporter.Job) string { return j.Target }),
 		text("datname", "", func(j exporter.Job) string { return j.Datname }),
-		text("schema", "Empty with an older exporter", func(j exporter.Job) string { return j.Schema }),
+		text("schema", "", func(j exporter.Job) string { return j.Schema }),
 		text("lock", "Empty if the exporter watches no lock with this key", func(j exporter.Job) string { return j.Lock }),
 		text("key", "", func(j exporter.Job) string { return j.Key }),
 		text("spec", "", func(j exporter.Job) string { return j.Spec }),

@@ -150,30 +150,13 @@ func (l *lockTimeline) present(last *exporter.Term) period {
 		if h := lock.Holder; h != nil && h.TermStart != nil {
 			p.from, p.term = *h.TermStart, &exporter.Term{PID: h.PID, ApplicationName: currentName(*h)}
 		}
-	case lock.LeaderlessSince == nil:
-		p.from = l.guessLeaderlessSince(last)
+	case lock.LeaderlessSince == nil: // the exporter always sets it here
 	case last != nil && hasRecordedGaps(last):
 		p.from = later(until(last), *lock.LeaderlessSince)
 	default:
 		p.from = *lock.LeaderlessSince
 	}
 	return p
-}
-
-// guessLeaderlessSince stands in for the field that an older exporter lacks.
-func (l *lockTimeline) guessLeaderlessSince(last *exporter.Term) time.Time {
-	switch lock := l.lock; {
-	case l.isCurrent(last) && lock.Doubt == exporter.Silent && lock.Holder.HeartbeatAgeSeconds != nil:
-		return later(last.Start, last.LastSeen.Add(-time.Duration(*lock.Holder.HeartbeatAgeSeconds*float64(time.Second))))
-	case l.isCurrent(last):
-		return last.Start
-	case lock.At == nil:
-		return l.to
-	case last != nil && last.End != nil && lock.At.Sub(l.to) <= l.slack(): // otherwise there can be later terms
-		return *last.End
-	default:
-		return *lock.At
-	}
 }
 
 // paint adds a period, which replaces what is there for that time.

@@ -21,8 +21,9 @@ func TestUnobservedTimeIsUnknown(t *testing.T) {
 		up      = `{"target": "eu", "up": true, "last_success": "2026-12-01T11:00:00Z", "poll_interval_seconds": 1}`
 		down    = `{"target": "eu", "up": false, "last_success": "2026-12-01T10:40:00Z", "poll_interval_seconds": 1}`
 		unknown = `{` + names + `, "key": "1886156915/1", "verdict": "unknown", "at": "2026-12-01T11:00:00Z"}`
-		free    = `{` + names + `, "verdict": "unheld", "holders": 0, "waiters": 0, "at": "2026-12-01T11:00:00Z"}`
-		other   = `{` + names + `, "verdict": "held", "holders": 1, "waiters": 0, "at": "2026-12-01T11:00:00Z",
+		free    = `{` + names + `, "verdict": "unheld", "holders": 0, "waiters": 0, "at": "2026-12-01T11:00:00Z",
+			"leaderless_since": "2026-12-01T10:30:00Z"}`
+		other = `{` + names + `, "verdict": "held", "holders": 1, "waiters": 0, "at": "2026-12-01T11:00:00Z",
 			"holder": {"pid": 2, "visible": true, "application_name": "b", "term_start": "2026-12-01T10:59:59Z"}}`
 	)
 	withGap := func(term, from, to, cause string) string {
@@ -63,7 +64,7 @@ func TestUnobservedTimeIsUnknown(t *testing.T) {
 			"11:00:00",
 		},
 		"free, and seen only since a restart": {
-			ended, strings.Replace(free, `"at"`, `"leaderless_since": "2026-12-01T10:50:00Z", "at"`, 1), up,
+			ended, strings.Replace(free, "10:30", "10:50", 1), up,
 			[]string{"00 unknown", "10 a", "30 unknown", "50 no leader", "00 -"},
 			"11:00:00",
 		},

@@ -2,7 +2,6 @@ package plugin_test
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,19 +30,6 @@ func startWithHistory(t *testing.T, source, lines string) *process {
 	return startExporter(t, source, "127.0.0.1:0", "--history.path="+path)
 }
 
-// refusingGaps returns the URL of a proxy that refuses the parameter gaps, as older exporters do.
-func refusingGaps(t *testing.T, p *process) string {
-	t.Helper()
-	proxy := proxyTo(t, p)
-	return serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Has("gaps") {
-			w.WriteHeader(http.StatusBadRequest)
-			return
-		}
-		proxy.ServeHTTP(w, r)
-	}))
-}
-
 func TestGapThatBeganBeforeTheRangeIsShown(t *testing.T) {
 	database := newDatabase(t)
 	start := time.Now().Add(-2 * time.Hour).Truncate(time.Second)
@@ -54,14 +40,13 @@ func TestGapThatBeganBeforeTheRangeIsShown(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct {
-		lines, want   string
-		isDown, isOld bool
+		lines, want string
+		isDown      bool
 	}{
-		"target up":      {lines: outage, want: "no leader"},
-		"target down":    {lines: outage, want: "no leader", isDown: true},
-		"lock 101":       {lines: outage + others.String(), want: "no leader"},
-		"older exporter": {lines: outage, want: "no leader", isOld: true},
-		"gap has ended":  {lines: savedTerm(database, "background-leader", start, time.Minute), want: "unknown"},
+		"target up":     {lines: outage, want: "no leader"},
+		"target down":   {lines: outage, want: "no leader", isDown: true},
+		"lock 101":      {lines: outage + others.String(), want: "no leader"},
+		"gap has ended": {lines: savedTerm(database, "background-leader", start, time.Minute), want: "unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			source := dsn(database)
@@ -69,9 +54,6 @@ func TestGapThatBeganBeforeTheRangeIsShown(t *testing.T) {
 				source = dsnOf("stopped", database)
 			}
 			p := startWithHistory(t, source, c.lines)
-			if c.isOld {
-				p.url = refusingGaps(t, p)
-			}
 			d := instance(t, backend.DataSourceInstanceSettings{URL: p.url})
 
 			eventually(t, func() (bool, any) {
