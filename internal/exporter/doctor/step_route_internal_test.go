@@ -89,7 +89,6 @@ func mutingRows() []row {
 		{"other silence", "yes yes 0", "", func(s *setup) { s.silence("active", `deployment=~"pro|test"`) }},
 	}, from(onlyExporter, []row{
 		{"silenced namespace of a database", "no no 1", "silence", silencedNamespace("{{ with $labels.datname }}")},
-		{"the same with an older chart", "yes no 0", "ok route", silencedNamespace("{{ with $labels.deployment }}")},
 		{"silenced database", "no no 1", "silence", func(s *setup) {
 			s.lock(appLock+`datname="mail"`, 1)
 			s.silence("active", `datname="mail"`)

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
@@ -63,7 +62,7 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	body := &io.LimitedReader{R: response.Body, N: maxBytes + 1}
 	decoder := json.NewDecoder(body)
 	if response.StatusCode != http.StatusOK {
-		return TermsResponse{}, refusal(response, decoder, q)
+		return TermsResponse{}, refusal(response, decoder)
 	}
 
 	var page struct {
@@ -111,7 +110,7 @@ func encodeQuery(q history.Query) string {
 }
 
 // refusal explains a response whose status is not 200. The decoder reads its body.
-func refusal(response *http.Response, decoder *json.Decoder, q history.Query) error {
+func refusal(response *http.Response, decoder *json.Decoder) error {
 	hint := "is this a leader-exporter?"
 	if response.StatusCode == http.StatusUnauthorized {
 		hint = "set --http.config.file to a file with the right basic_auth"
@@ -120,10 +119,7 @@ func refusal(response *http.Response, decoder *json.Decoder, q history.Query) er
 	}
 
 	var problem Problem
-	_ = decoder.Decode(&problem)                                       // another server may not return JSON
-	if q.Gaps && strings.HasPrefix(problem.Error, "parameter gaps:") { // every earlier release refuses it
-		problem.Error = "this exporter is too old for --gaps: upgrade it, or read its file with --history.path"
-	}
+	_ = decoder.Decode(&problem) // another server may not return JSON
 
 	return fmt.Errorf("%s: %s", response.Status, cmp.Or(problem.Error, hint))
 }
