@@ -6,26 +6,31 @@ import (
 	"strings"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/onepoll"
-	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
-// details is what the command check needs beyond the exported fields of a snapshot.
-type details = private.Field[onepoll.Details]
+// Details is what only [Watcher.Poll] reads, for a caller that asks once.
+type Details struct {
+	// MayHideWait is true if a holder counts as a leader, but a second poll can show that it waits.
+	MayHideWait bool
+	// IsReadOnly is true if default_transaction_read_only is on for the poll's own session.
+	IsReadOnly bool
+	// ClientPorts has the port of each holder by process ID. A Unix socket and a hidden session have none.
+	ClientPorts map[uint32]uint16
+}
 
 // readDetails completes the snapshot of Poll. It uses statements of its own, so that Run does not pay for them, and so
 // that their failure changes no verdict. What it cannot read stays unknown.
-func (w *Watcher) readDetails(ctx context.Context, s Snapshot) details {
+func (w *Watcher) readDetails(ctx context.Context, s Snapshot) Details {
 	if s.InRecovery || w.conn == nil {
-		return details{}
+		return Details{}
 	}
 
-	return private.New(onepoll.Details{
+	return Details{
 		MayHideWait: w.locks.mayHideWait(),
 		ClientPorts: w.readClientPorts(ctx, s.Locks),
 		IsReadOnly:  w.readsOnlyByDefault(ctx),
-	})
+	}
 }
 
 // readClientPorts returns the ports of the holders that have a client address.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
 
@@ -16,7 +15,7 @@ import (
 // hasHiddenHolder reports whether the role of the kept connection cannot see the details of a holder.
 func (w *Watcher) hasHiddenHolder() bool {
 	return slices.ContainsFunc(w.snapshot.Load().Locks, func(l LockState) bool {
-		holder := cmp.Or(l.Holder(), private.Get[*Holder](l))
+		holder := cmp.Or(l.Holder(), l.SharedBy)
 		return holder != nil && !holder.Visible
 	})
 }

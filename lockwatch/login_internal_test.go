@@ -8,7 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
@@ -104,7 +103,7 @@ func TestWatcherSeesAHolderInSharedModeAgain(t *testing.T) {
 	w.exec(grantFunction)
 	checkAndPoll(t, w.Watcher)
 
-	if got := private.Get[*Holder](w.snapshot.Load().Locks[0]); got == nil || !got.Visible {
+	if got := w.snapshot.Load().Locks[0].SharedBy; got == nil || !got.Visible {
 		t.Errorf("holder %+v, want a visible one", got)
 	}
 }

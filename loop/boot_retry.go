@@ -4,20 +4,17 @@ import (
 	"context"
 	"sync"
 	"time"
-
-	passes "github.com/plexsphere/leader-exporter/internal/pass"
-	"github.com/plexsphere/leader-exporter/internal/private"
 )
 
 // bootRetryPause is the time from a failed boot pass to its next try.
 const bootRetryPause = time.Minute
 
-// runWithRetry lets package background have a failed boot pass repeated. Other users of a Ticker cannot reach it.
-type runWithRetry = private.Field[passes.RunWithRetry]
+// BootRetry makes one more try of a boot pass that has failed. It calls boot at most once.
+type BootRetry func(ctx context.Context, boot func(context.Context) error)
 
 // retryBoot repeats a failed boot pass until it succeeds, the first tick is due, or a term begins. The last two also
 // end the context of a running pass. That pass has no term, so nothing else would make it give way to a new leader.
-func (t *Ticker) retryBoot(ctx context.Context, retry passes.BootRetry) {
+func (t *Ticker) retryBoot(ctx context.Context, retry BootRetry) {
 	firstTick := *t.due.Load()
 	ctx, cancel := context.WithDeadline(ctx, firstTick)
 

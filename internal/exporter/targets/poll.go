@@ -9,8 +9,6 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
-	"github.com/plexsphere/leader-exporter/internal/onepoll"
-	"github.com/plexsphere/leader-exporter/internal/private"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -37,7 +35,7 @@ func pollForVerdict(ctx context.Context, watcher *lockwatch.Watcher) lockwatch.S
 	const pause = 250 * time.Millisecond // a replica that waits sends a statement every 20 milliseconds
 
 	snapshot, _ := watcher.Poll(ctx)
-	if !private.Get[onepoll.Details](snapshot).MayHideWait {
+	if !snapshot.Details.MayHideWait {
 		return snapshot
 	}
 
