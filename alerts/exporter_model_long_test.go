@@ -30,7 +30,7 @@ func TestLongModelSendsWhatTheExporterSends(t *testing.T) {
 	}
 	server, program := pgtest.Cluster(t, pgserver.Options{}), rig.Commands(t)+"/leader-exporter"
 	db := &pgtest.DB{DSN: server.DSN("postgres")}
-	must(server.Exec(t.Context(), "postgres", readFile(t, "../dev/compat/testdata/releases/b20a4c6/schedule.sql")))
+	must(server.Exec(t.Context(), "postgres", readFile(t, "../dev/compat/testdata/stored/tables-2/schedule.sql")))
 	var process *rig.Process
 	start := func() {
 		cmd := exec.Command(program, "--poll.interval=50ms")

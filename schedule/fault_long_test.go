@@ -46,7 +46,7 @@ func runReplica(t *testing.T, dsn string) {
 
 // S1: Three processes commit 500 due times while their leader is killed, cut off, or loses its sessions unnoticed, and
 // while the server crashes. After each fault the job runs again. Each due time has one commit or counts as missed.
-// One replica is of an earlier release, and an operator runs, skips and pauses the job all the time.
+// One replica is of the baseline, and an operator runs, skips and pauses the job all the time.
 func TestLongDueTimesCommitOnceUnderFaults(t *testing.T) {
 	if dsn := os.Getenv(replicaDSN); dsn != "" {
 		runReplica(t, dsn)
@@ -62,9 +62,6 @@ func TestLongDueTimesCommitOnceUnderFaults(t *testing.T) {
 	start := func(i int) {
 		cmd := exec.CommandContext(t.Context(), programs[i], "-test.run=^"+t.Name()+"$")
 		dsn := fmt.Sprintf("postgres://postgres@%s/%s?sslmode=disable&application_name=%d", networks[i].Addr(), db.Name, i)
-		if programs[i] != os.Args[0] { // the earlier release does not limit how long its records lock a row
-			dsn += "&idle_in_transaction_session_timeout=2s"
-		}
 		cmd.Env = append(os.Environ(), replicaDSN+"="+dsn)
 		if _, err := cmd.StdinPipe(); err != nil || cmd.Start() != nil {
 			t.Fatal("the replica does not start")
@@ -79,7 +76,7 @@ func TestLongDueTimesCommitOnceUnderFaults(t *testing.T) {
 		}
 		t.Cleanup(networks[i].Close)
 		start(i)
-		await(t, db, "SELECT count(*) > 0 FROM runs") // so the earlier release leads first
+		await(t, db, "SELECT count(*) > 0 FROM runs") // so the baseline leads first
 	}
 	stopOperator := keepOperating(t, db)
 	for round, runs, i := 0, 0, 0; runs < 500; round++ {
@@ -141,13 +138,13 @@ func keepOperating(t *testing.T, db *pgtest.DB) (stop func() []int) {
 	return stop
 }
 
-// buildEarlierReplica returns a replica of release d6e2bae, or one of today if git lacks that commit.
+// buildEarlierReplica returns a replica of the baseline, or one of today if git lacks that commit.
 func buildEarlierReplica(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "earlier")
 	err := os.CopyFS(filepath.Dir(program), os.DirFS("testdata/earlier"))
 	if err == nil {
-		err = build.Release(t.Context(), "d6e2bae", filepath.Dir(program), "main.go", program)
+		err = build.Release(t.Context(), build.Baseline, filepath.Dir(program), "main.go", program)
 	}
 	if errors.Is(err, build.ErrNoCommit) {
 		t.Log("all replicas are of today:", err)

@@ -24,7 +24,7 @@ func releasedJobs(t *testing.T) (db *pgtest.DB, execute func(sql string)) {
 			t.Fatal(err)
 		}
 	}
-	dump, err := os.ReadFile("../../dev/compat/testdata/releases/5bc919b/schedule.sql")
+	dump, err := os.ReadFile("../../dev/compat/testdata/stored/tables-1/schedule.sql")
 	if err != nil {
 		t.Fatal(err)
 	}

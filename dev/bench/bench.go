@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -96,12 +97,8 @@ func (b *bench) reportTable(name string) error {
 }
 
 // buildExporters builds the exporter of the checkout, and that of the earlier release.
-func (b *bench) buildExporters(ctx context.Context) (err error) {
-	if b.plan.release == "" {
-		if b.plan.release, err = build.NewestRelease(ctx); err != nil {
-			return err
-		}
-	}
+func (b *bench) buildExporters(ctx context.Context) error {
+	b.plan.release = cmp.Or(b.plan.release, build.Baseline)
 	b.logf("building the exporter, and that of %s", b.plan.release)
 	b.exporter, b.released = filepath.Join(b.folder, ours), filepath.Join(b.folder, "released")
 	if err := os.Mkdir(b.released, 0o700); err != nil {

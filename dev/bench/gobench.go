@@ -86,20 +86,16 @@ func measureElector(ctx context.Context, b *bench) error {
 	)
 }
 
-// measureRules compares what the shipped alert rules cost Prometheus with those of the newest release.
+// measureRules compares what the shipped alert rules cost Prometheus with those of the baseline.
 func measureRules(ctx context.Context, b *bench) error {
-	newest, err := build.NewestRelease(ctx)
-	if err != nil {
-		return err
-	}
 	found, err := b.goBenchmarks(ctx, "dev/tools/prometheus3", "^BenchmarkRules$")
 	if err != nil {
 		return err
 	}
 	add := func(what, unit, metric string, maxRatio float64) error {
 		return b.add(row{
-			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], alternative: releasePrefix + newest,
-			theirs: found[[2]string{"Rules/released", metric}], maxRatio: maxRatio,
+			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], maxRatio: maxRatio,
+			alternative: releasePrefix + build.Baseline, theirs: found[[2]string{"Rules/released", metric}],
 		})
 	}
 	return cmp.Or(

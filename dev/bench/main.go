@@ -46,7 +46,7 @@ type plan struct {
 	window    time.Duration // how long to measure the CPU time of standbys
 	lossPoll  time.Duration // poll interval while the leader is lost
 	benchTime string        // -benchtime of the Go benchmarks
-	release   string        // the commit to compare with; empty means the newest release
+	release   string        // the commit to compare with; empty means build.Baseline
 }
 
 func fullPlan() plan {
@@ -106,7 +106,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		"comma-separated `list` of parts to run: "+strings.Join(names(), ", ")+" (default all)")
 	update := flags.String("update", "",
 		"also replace the tables of these parts in this `file`, and in "+maintainersPage+" beside it")
-	release := flags.String("release", "", "compare with this `commit` (default the newest release)")
+	release := flags.String("release", "", "compare with this `commit` (default build.Baseline)")
 	baselineDSN := flags.String("baseline", "",
 		"only run SELECT 1 every second on the server at this `DSN`; used internally")
 	if err := flags.Parse(args); err != nil {

@@ -5,17 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"sync"
 
-	"github.com/plexsphere/leader-exporter/internal/testing/build"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
-
-// unqueuedCommit is the last release in which work and requests wait for the pool alike.
-const unqueuedCommit = "d6e2bae"
 
 // poolProgram is a build of the command fullpool, with its results.
 type poolProgram struct {
@@ -25,15 +19,10 @@ type poolProgram struct {
 
 // measurePool measures what background work and the service's requests do to each other on one pool.
 func measurePool(ctx context.Context, b *bench) error {
-	today, last, unqueued := &poolProgram{}, &poolProgram{}, &poolProgram{}
-	var errs [3]error
+	today, last := &poolProgram{}, &poolProgram{}
+	var errs [2]error
 	today.path, errs[0] = b.buildProgram(ctx, b.root, "fullpool")
 	last.path, errs[1] = b.buildProgram(ctx, b.released, "fullpool")
-	folder := filepath.Join(b.folder, "unqueued")
-	if errs[2] = cmp.Or(os.Mkdir(folder, 0o700), build.Release(ctx, unqueuedCommit, folder, "./background",
-		os.DevNull)); errs[2] == nil {
-		unqueued.path, errs[2] = b.buildProgram(ctx, folder, "fullpool")
-	}
 	if err := errors.Join(errs[:]...); err != nil {
 		return err
 	}
@@ -45,7 +34,7 @@ func measurePool(ctx context.Context, b *bench) error {
 	jobs := fmt.Sprint(2 * b.plan.targets)
 	for range b.plan.rounds {
 		var running sync.WaitGroup
-		for i, p := range []*poolProgram{today, last, unqueued} { // they mostly sleep
+		for i, p := range []*poolProgram{today, last} { // they mostly sleep
 			running.Go(func() {
 				errs[i] = p.run(ctx, server, fmt.Sprint("pool", i), "full", (b.plan.minute / 2).String(), &p.share, &p.wait)
 			})
@@ -61,7 +50,7 @@ func measurePool(ctx context.Context, b *bench) error {
 		alternative: released, theirs: last.share, minValue: 90,
 	}), b.add(row{
 		what: "A full pool: mean wait of a request", unit: "ms", ours: today.wait,
-		alternative: releasePrefix + unqueuedCommit, theirs: unqueued.wait, maxRatio: 1.3,
+		alternative: released, theirs: last.wait, maxRatio: 1.3,
 	}), b.add(row{
 		what: jobs + " jobs are due together: 99th percentile of the requests' wait", unit: "ms", ours: today.slow,
 		alternative: released, theirs: last.slow, maxRatio: 2,

@@ -30,7 +30,7 @@ func (d deployment) withAddresses(command string) string {
 // deploy builds both commands, puts them and apidiff on the PATH, and starts them.
 func deploy(t *testing.T) deployment {
 	t.Helper()
-	bin, db := rig.Commands(t), storedJobs(t, "testdata/releases/a23ae78") // some metrics need a job that has succeeded
+	bin, db := rig.Commands(t), storedJobs(t, tables) // some metrics need a job that has succeeded
 	tools, err := filepath.Abs(root + "/bin")
 	must(t, err)
 	if t.Failed() {
@@ -108,17 +108,17 @@ func copyOfInput(t *testing.T) string {
 	return folder
 }
 
-func (d deployment) checkCommands(t *testing.T, release string) {
+func (d deployment) checkCommands(t *testing.T) {
 	folder := copyOfInput(t)
-	for _, command := range listed(t, "commands.txt", release) {
+	for _, command := range listed(t, "commands.txt") {
 		if !isJobCommand(command) {
 			run(t, folder, strings.Fields(d.withAddresses(command))...)
 		}
 	}
 }
 
-func (d deployment) checkRoutes(t *testing.T, release string) {
-	for _, route := range listed(t, "routes.txt", release) {
+func (d deployment) checkRoutes(t *testing.T) {
+	for _, route := range listed(t, "routes.txt") {
 		method, path, _ := strings.Cut(route, " ")
 		request, err := http.NewRequest(method, d.exporter+path, nil)
 		must(t, err)
@@ -130,10 +130,9 @@ func (d deployment) checkRoutes(t *testing.T, release string) {
 	}
 }
 
-// checkNothingIsUnlisted keeps the two lists that people write complete, so that a release needs no work on them.
+// checkNothingIsUnlisted keeps the two lists that people write complete.
 func (d deployment) checkNothingIsUnlisted(t *testing.T) {
-	all := append(releases(t), next)
-	used := strings.Join(append(listed(t, "commands.txt", all...), listed(t, "routes.txt", all...)...), "\n") + "\n"
+	used := read(t, baseline, "commands.txt") + read(t, baseline, "routes.txt")
 	offered := matches(`^  (/\S+):$`, get(t, d.exporter+"/api/v1/openapi.yaml"))
 	for _, program := range []string{"leader-exporter", "plexsphere-demo"} {
 		help := run(t, ".", program, "--help")
@@ -146,7 +145,7 @@ func (d deployment) checkNothingIsUnlisted(t *testing.T) {
 	}
 	for _, name := range offered {
 		if !regexp.MustCompile(" " + regexp.QuoteMeta(name) + `[\s=?]`).MatchString(used) {
-			t.Errorf("add a line with %s to a list in dev/compat/testdata/next", name)
+			t.Errorf("add a line with %s to a list in dev/compat/testdata/baseline", name)
 		}
 	}
 }

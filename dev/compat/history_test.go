@@ -4,7 +4,6 @@ package compat_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"maps"
 	"os"
 	"testing"
@@ -21,32 +20,12 @@ func printTerms(t *testing.T, flags ...string) string {
 	return run(t, ".", append([]string{"leader-exporter", "terms", keepAll, "--limit=0", "--output=json"}, flags...)...)
 }
 
-// recordHistory lets an exporter watch three holders of both kinds of key. The last terms have no end.
-func recordHistory(t *testing.T, folder string) {
-	db, path := pgtest.Database(t), t.TempDir()+"/history"
-	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
-	url, stop := serveHistory(t, path)
-	for i, name := range []string{"", `a "quoted" name`, "api-1"} {
-		conn := db.Connect(t)
-		_, err := conn.Exec(t.Context(),
-			"SELECT set_config('application_name', $1, false), pg_advisory_lock(1886156915, 1), pg_advisory_lock(42)", name)
-		must(t, err)
-		await(t, url+"/api/v1/terms", fmt.Sprintf(`(?s)("pid": ?%d,.*){2}`, conn.PgConn().PID()))
-		if i == 2 {
-			stop()
-		}
-		must(t, conn.Close(t.Context()))
-	}
-	write(t, folder+"/history", read(t, path))
-	write(t, folder+"/terms.jsonl", printTerms(t, "--history.path="+path))
-}
-
 // checkHistory reads the history with the command terms, through an exporter, and again after that has stopped.
-func checkHistory(t *testing.T, release string) {
-	path, original, want := t.TempDir()+"/history", read(t, release, "history"), read(t, release, "terms.jsonl")
+func checkHistory(t *testing.T, folder string) {
+	path, original, want := t.TempDir()+"/history", read(t, folder, "history"), read(t, folder, "terms.jsonl")
 	write(t, path, original)
 	requireTerms(t, want, printTerms(t, "--history.path="+path))
-	if withGaps, err := os.ReadFile(release + "/terms-gaps.jsonl"); err == nil {
+	if withGaps, err := os.ReadFile(folder + "/terms-gaps.jsonl"); err == nil {
 		requireTerms(t, string(withGaps), printTerms(t, "--history.path="+path, "--gaps"))
 	}
 	if read(t, path) != original {

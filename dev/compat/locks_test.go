@@ -4,21 +4,17 @@ package compat_test
 
 import (
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 )
 
-// checkLocks requires that the command locks prints each field that the release printed, with the same type.
-func checkLocks(t *testing.T, release string) {
-	if _, err := os.Stat(release + "/locks.txt"); err != nil {
-		t.Skip("the release has added no field")
-	}
+// checkLocks requires that the command locks prints each field of the baseline, with the same type.
+func checkLocks(t *testing.T) {
 	var printed any
 	must(t, json.Unmarshal([]byte(run(t, ".", "leader-exporter", "locks", "--output=json")), &printed))
 	fields := map[string]bool{}
 	addFields(fields, "", printed)
-	for _, field := range lines(read(t, release, "locks.txt")) {
+	for _, field := range listed(t, "locks.txt") {
 		if !fields[field] {
 			t.Errorf("%s is gone", field)
 		}

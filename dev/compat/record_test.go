@@ -16,7 +16,6 @@ const shippedFiles = `^((?:alerts|api|dashboards|deploy)/.*\.(?:ya?ml|json|alloy
 func record(t *testing.T, d deployment) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
-	must(t, os.CopyFS(folder, os.DirFS(next)))
 	var files string
 	for _, name := range lines(run(t, root, "git", "ls-files", "--cached", "--others", "--exclude-standard")) {
 		if _, err := os.Stat(filepath.Join(root, name)); err == nil && !strings.Contains(name, "/testdata/") &&
@@ -45,8 +44,6 @@ func record(t *testing.T, d deployment) (folder string) {
 	}
 	tables := matches("(?s)```sql\n(.*?)```", read(t, root, "examples/README.md"))
 	write(t, folder+"/examples/schema.sql", strings.Join(tables, ""))
-	recordAPI(t, root, module, folder+"/main.api")
-	recordAPI(t, root+"/grafana-plugin", module+"/grafana-plugin/pkg", folder+"/plugin.api")
-	t.Run("record a history", func(t *testing.T) { recordHistory(t, folder) })
+	recordAPI(t, folder+"/main.api")
 	return folder
 }

@@ -21,24 +21,21 @@ import (
 
 // checkSchedule runs today's jobs on the rows of the release. Each goes on from its stored due time, and loses nothing.
 // That holds for the table's owner, and for a role that has only the rights that the release needed.
-func checkSchedule(t *testing.T, release string) {
-	t.Run("owner", func(t *testing.T) { checkScheduleAs(t, release, true) })
-	t.Run("old grants", func(t *testing.T) { checkScheduleAs(t, release, false) })
+func checkSchedule(t *testing.T, folder string) {
+	t.Run("owner", func(t *testing.T) { checkScheduleAs(t, folder, true) })
+	t.Run("old grants", func(t *testing.T) { checkScheduleAs(t, folder, false) })
 }
 
-func checkScheduleAs(t *testing.T, release string, isOwner bool) {
+func checkScheduleAs(t *testing.T, folder string, isOwner bool) {
 	t.Helper()
-	dump, err := os.ReadFile(release + "/schedule.sql")
-	if os.IsNotExist(err) {
-		t.Skip("the release has no table format of its own")
-	}
+	dump, err := os.ReadFile(folder + "/schedule.sql")
 	must(t, err)
 	db := pgtest.Database(t)
 	// Whatever the date is, make every job due.
-	tables, resume := "plexsphere_schedule", ""
+	granted, resume := "plexsphere_schedule", ""
 	hadAttempts := strings.Contains(string(dump), "plexsphere_schedule_attempts")
 	if hadAttempts {
-		tables += ", plexsphere_schedule_attempts"
+		granted += ", plexsphere_schedule_attempts"
 		resume = "UPDATE plexsphere_schedule_attempts SET paused_until = NULL, began = least(began, now());"
 	}
 	must(t, db.Server.Exec(t.Context(), db.Name, string(dump)+`;
@@ -46,7 +43,7 @@ func checkScheduleAs(t *testing.T, release string, isOwner bool) {
 		`+resume+`
 		CREATE TABLE stored AS TABLE plexsphere_schedule;
 		CREATE TABLE runs (election text, name text, due timestamptz)`))
-	rights := "GRANT SELECT, INSERT, UPDATE ON " + tables + ", runs TO " + db.Name
+	rights := "GRANT SELECT, INSERT, UPDATE ON " + granted + ", runs TO " + db.Name
 	if isOwner {
 		rights += "; ALTER TABLE plexsphere_schedule OWNER TO " + db.Name + "; GRANT CREATE ON SCHEMA public TO " + db.Name
 	}

@@ -31,8 +31,8 @@ Three replicas write to a PostgreSQL server. The leader loses its session at
 random moments and does not hear of it. A transaction is late if it commits
 after the first one of a later term.
 
-In one more run for each earlier release, a replica of this checkout and one of
-that release take the lock from each other in turns.
+In one more run, a replica of this checkout and one of the baseline commit
+take the lock from each other in turns.
 
 It exits with 0 if no late transaction committed with the guard of package
 leader, and with 1 otherwise.`
@@ -46,11 +46,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	code := usage
 	var p plan
 	var dsn string
-	commits, err := releasesWithGuard(ctx)
-	if err != nil {
-		fmt.Fprintf(redacted, "proof: %v\n", err)
-		return failed
-	}
+	commits := []string{build.Baseline}
 	root := &cobra.Command{Use: "proof", Long: help, RunE: func(*cobra.Command, []string) error {
 		if p.transactions < 1 || p.handovers < 1 || p.interval < time.Millisecond {
 			return errors.New("want at least one transaction, one handover and 1ms")
@@ -83,7 +79,7 @@ func prove(ctx context.Context, dsn string, commits []string, p plan, stdout, pr
 	for _, commit := range commits {
 		switch mixed, err := buildRelease(ctx, commit, folder); {
 		case errors.Is(err, build.ErrNoCommit):
-			notes += fmt.Sprintf("\nThe row with %s is left out: %v.\n", releaseName(ctx, commit), build.ErrNoCommit)
+			notes += fmt.Sprintf("\nThe row with commit %s is left out: %v.\n", commit, build.ErrNoCommit)
 		case err != nil:
 			return err
 		default:

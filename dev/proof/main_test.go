@@ -70,11 +70,3 @@ func TestTableShowsSharesAndMedians(t *testing.T) {
 		t.Errorf("%s\nwant the line\n%s", got, want)
 	}
 }
-
-func TestReleasesHaveTheNumbersOfTheManual(t *testing.T) {
-	for commit, want := range map[string]string{"1969adb": "release 2", "b20a4c6": "release 6"} {
-		if got := releaseName(t.Context(), commit); got != want {
-			t.Errorf("%s is %q, want %q", commit, got, want)
-		}
-	}
-}

@@ -10,31 +10,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
-
-// releasesWithGuard returns the commits or tags of the releases that have the guard, the latest first.
-func releasesWithGuard(ctx context.Context) ([]string, error) {
-	all, err := build.Releases(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	guarded := all[1:]
-	slices.Reverse(guarded)
-	return guarded, nil
-}
-
-// releaseName returns the name that the manual has for a commit or a tag.
-func releaseName(ctx context.Context, commit string) string {
-	all, _ := build.Releases(ctx) // without the manual, the commit is the name
-	if i := slices.Index(all, commit); i >= 0 {
-		return fmt.Sprintf("release %d", i+1)
-	}
-	return "commit " + commit
-}
 
 //go:embed replica/main.go
 var replicaSource []byte
@@ -54,7 +32,7 @@ func buildRelease(ctx context.Context, commit, parent string) (way, error) {
 		return way{}, err
 	}
 	return way{
-		name: "`leader.BeginFunc`, in turns with " + releaseName(ctx, commit), isGuarded: true,
+		name: "`leader.BeginFunc`, in turns with commit " + commit, isGuarded: true,
 		campaign: func(ctx context.Context, r *replica) error { return elect(ctx, r, guarded) },
 		rival:    func(ctx context.Context, r *replica) error { return runProcess(ctx, r, program) },
 	}, nil

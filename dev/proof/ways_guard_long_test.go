@@ -29,31 +29,19 @@ func TestLongGuardLetsNoLateTransactionCommit(t *testing.T) {
 	}
 }
 
-// The guard also holds between a replica of this checkout and one of each release. A handover ends only when the other
-// replica has committed, so each one takes over from the other at least twice. A shallow clone has no release to build.
-func TestLongGuardHoldsInTurnsWithEachRelease(t *testing.T) {
-	commits, err := releasesWithGuard(t.Context())
+// The guard also holds between a replica of this checkout and one of the baseline. A handover ends only when the other
+// replica has committed, so each one takes over from the other at least twice. A shallow clone lacks the baseline.
+func TestLongGuardHoldsInTurnsWithTheBaseline(t *testing.T) {
+	mixed, err := buildRelease(t.Context(), build.Baseline, t.TempDir())
+	if errors.Is(err, build.ErrNoCommit) {
+		t.Skip(err)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if testing.Short() { // only the newest and the oldest, so that CI does not grow with each release
-		commits = []string{commits[0], commits[len(commits)-1]}
-	}
-
-	for _, commit := range commits {
-		t.Run(commit, func(t *testing.T) {
-			mixed, err := buildRelease(t.Context(), commit, t.TempDir())
-			if errors.Is(err, build.ErrNoCommit) {
-				t.Skip(err)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			p := plan{transactions: 200, handovers: 4, interval: 250 * time.Millisecond}
-			r, err := try(t.Context(), pgtest.Database(t).DSN, mixed, p, t.Output())
-			if err != nil || r.late > 0 || r.term <= p.handovers {
-				t.Errorf("%+v after %d handovers: %v", r.tally, p.handovers, err)
-			}
-		})
+	p := plan{transactions: 200, handovers: 4, interval: 250 * time.Millisecond}
+	r, err := try(t.Context(), pgtest.Database(t).DSN, mixed, p, t.Output())
+	if err != nil || r.late > 0 || r.term <= p.handovers {
+		t.Errorf("%+v after %d handovers: %v", r.tally, p.handovers, err)
 	}
 }

@@ -46,8 +46,7 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 		}
 		return files
 	}
-	// Each line is FOLDER/share.txt:NAME.
-	released := host(t, "grep", "-r", "--include=share.txt", ".", "dev/compat/testdata/releases")
+	shared := host(t, "cat", "dev/compat/testdata/baseline/share.txt")
 	for _, machine := range [][2]string{{"amd64", "x86_64"}, {"arm64", "aarch64"}} {
 		if machine[0] != runtime.GOARCH && os.Getenv("ALL_PLATFORMS") == "" {
 			continue
@@ -58,10 +57,9 @@ func TestPackagedFilesAreTheSameInAllFormats(t *testing.T) {
 		if diff := cmp.Diff(inDeb, inRPM); diff != "" || len(inDeb) < 10 {
 			t.Errorf("%s (-deb +rpm):\n%s", machine[0], diff)
 		}
-		for line := range strings.FieldsSeq(released) {
-			record, name, _ := strings.Cut(line, ":")
+		for name := range strings.FieldsSeq(shared) {
 			if !slices.Contains(inDeb, "/usr/share/leader-exporter/"+name) {
-				t.Errorf("%s: the packages lack %s of %s", machine[0], name, record)
+				t.Errorf("%s: the packages lack %s", machine[0], name)
 			}
 		}
 		if out := host(t, "lintian", "--allow-root", "--fail-on=error,warning", deb); out != "" {

@@ -26,7 +26,7 @@ func BenchmarkFleet(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	released, err := exec.CommandContext(b.Context(), "git", "show", newestRelease(b)+":dashboards/fleet.json").Output()
+	released, err := exec.CommandContext(b.Context(), "git", "show", baseline+":dashboards/fleet.json").Output()
 	if err != nil {
 		b.Skip("the clone lacks the release: ", err)
 	}

@@ -161,7 +161,7 @@ func TestChartReadsOnlyTheServersOfAnAlert(t *testing.T) {
 func BenchmarkServersDown(b *testing.B) {
 	_, few := serversDown().fire(b, shippedRules, 50)
 	today, many := serversDown().fire(b, shippedRules, 500)
-	released, _ := serversDown().fire(b, releasedRules(b), 500)
+	released, _ := serversDown().fire(b, releasedRules, 500)
 
 	var now, before time.Duration
 	for b.Loop() {

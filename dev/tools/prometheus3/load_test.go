@@ -91,7 +91,7 @@ func deploymentWith(loops, jobs int) testCase {
 func BenchmarkRules(b *testing.B) {
 	for name, path := range map[string]string{
 		"today":    shippedRules,
-		"released": releasedRules(b),
+		"released": releasedRules,
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := newServer(b, testFile{RuleFiles: []string{path}, EvaluationInterval: model.Duration(time.Minute)}, deployment())

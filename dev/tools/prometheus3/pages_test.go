@@ -51,7 +51,7 @@ func BenchmarkPages(b *testing.B) {
 		return s
 	}
 	today := start(shippedRules)
-	released := start(releasedRules(b))
+	released := start(releasedRules)
 
 	var now, before time.Duration
 	for b.Loop() {
@@ -119,7 +119,7 @@ func BenchmarkHealthyPages(b *testing.B) {
 	var today, released float64
 	for b.Loop() {
 		today = samples(shippedRules)
-		released = samples(releasedRules(b))
+		released = samples(releasedRules)
 	}
 
 	b.ReportMetric(today, "samples")

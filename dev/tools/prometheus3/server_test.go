@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,22 +21,11 @@ import (
 
 const shippedRules = "../../../deploy/prometheus/background-leader.rules.yaml"
 
-// newestRelease returns the commit or the tag in the first row of the manual's table of releases. This module does not
-// require the main one, whose package build reads the same table.
-func newestRelease(tb testing.TB) string {
-	page, err := os.ReadFile("../../../docs/support.md")
-	row := regexp.MustCompile(`(?m)^\| \d+ \| \S+ \| (\S+) \|$`).FindSubmatch(page)
-	if row == nil {
-		tb.Fatalf("no table of releases: %v", err)
-	}
-
-	return string(row[1])
-}
-
-// releasedRules returns the rule file of the newest release.
-func releasedRules(tb testing.TB) string {
-	return "../../compat/testdata/releases/" + newestRelease(tb) + "/rules.yaml"
-}
+// The commit build.Baseline, and its rules. This module does not require the main one.
+const (
+	baseline      = "6f85ca78"
+	releasedRules = "../../compat/testdata/baseline/rules.yaml"
+)
 
 // server has the storage, the query engine and the rules of one test case.
 type server struct {

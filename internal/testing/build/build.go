@@ -1,4 +1,4 @@
-// Package build compiles the programs of the checkout and of earlier releases, for tests and benchmarks. It uses the
+// Package build compiles the programs of the checkout and of earlier commits, for tests and benchmarks. It uses the
 // flags of make, whatever the environment says, so that all callers share what Go has compiled.
 package build
 
@@ -12,6 +12,10 @@ import (
 	"strings"
 	"syscall"
 )
+
+// Baseline is the commit that the checkout must stay compatible with. Its replicas share an election with those of the
+// checkout during a rolling upgrade.
+const Baseline = "6f85ca78"
 
 // ErrNoCommit means that the checkout lacks the commit of a release.
 var ErrNoCommit = errors.New("git does not find that commit here, as in a shallow clone or a source archive")

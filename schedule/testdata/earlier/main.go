@@ -1,4 +1,4 @@
-// Command earlier is a replica for the test of due times under faults. That test builds it with release d6e2bae.
+// Command earlier is a replica for the test of due times under faults. That test builds it with the baseline.
 package main
 
 import (

@@ -1,5 +1,0 @@
-CREATE TABLE accounts (id int PRIMARY KEY, balance numeric, paid date);
-INSERT INTO accounts VALUES (1, 100, current_date - 1);
-CREATE TABLE invoices (due timestamptz);
-CREATE TABLE reminders (id bigserial PRIMARY KEY, email text, due_at timestamptz, sent_at timestamptz);
-INSERT INTO reminders (email, due_at) VALUES ('you@example.com', now());

@@ -1,0 +1,35 @@
+package readme
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestChangelogsHaveSectionsOnlyForTaggedVersions(t *testing.T) {
+	texts := documents(t)
+	for name, valid := range map[string]*regexp.Regexp{
+		"CHANGELOG.md":                regexp.MustCompile(`^(\[Unreleased\]|\[\d+\.\d+\.\d+\S*\] - \d{4}-\d\d-\d\d)$`),
+		"grafana-plugin/CHANGELOG.md": regexp.MustCompile(`^(Unreleased|\d+\.\d+\.\d+\S*)$`),
+	} {
+		all := sections(texts[name])
+		if len(all) == 0 {
+			t.Errorf("%s has no section", name)
+		}
+		for heading := range all {
+			if !valid.MatchString(heading) {
+				t.Errorf("%s has the section %q, which is neither Unreleased nor a version", name, heading)
+			}
+		}
+	}
+}
+
+// sections returns the text below each heading of the second level.
+func sections(document string) map[string]string {
+	texts := make(map[string]string)
+	for _, section := range strings.Split(document, "\n## ")[1:] {
+		heading, text, _ := strings.Cut(section, "\n")
+		texts[heading] = text
+	}
+	return texts
+}
