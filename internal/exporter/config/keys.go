@@ -142,9 +142,7 @@ func (p *parsed) applyRules(written []string) (err error) {
 	}
 
 	options, removed := withoutSettings(toSend["options"])
-	p.settings = slices.DeleteFunc(slices.Compact(append(p.settings, removed...)), func(name string) bool {
-		return strings.EqualFold(name, "role") // has a warning of its own
-	})
+	p.settings = slices.Compact(append(p.settings, removed...))
 
 	toSend["options"] = options
 	toSend["application_name"] = cmp.Or(toSend["application_name"], toSend["fallback_application_name"])
