@@ -10,6 +10,7 @@ import (
 
 func TestShippedRulesUseDefaultParams(t *testing.T) {
 	golden.Require(t, "../../deploy/prometheus/"+shipped, mustRules(t, alerts.Params{}))
+	golden.Require(t, "../"+shipped, mustRules(t, alerts.Params{}))
 }
 
 // The Prometheus Operator scrapes and evaluates every 30 seconds by default.
