@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgbouncer"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
@@ -69,7 +69,7 @@ func TestNewSettingOfPostgreSQLIsRefusedWithAdvice(t *testing.T) {
 
 	const madeUp = "setting_of_the_next_release"
 	for _, name := range append(settings, madeUp) {
-		_, err := config.Source{DSN: "host=127.0.0.1 " + name + "=x"}.ConnConfig()
+		_, err := connstring.Source{DSN: "host=127.0.0.1 " + name + "=x"}.ConnConfig()
 		if err == nil && name != madeUp {
 			continue
 		}

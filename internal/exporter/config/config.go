@@ -10,6 +10,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 	"github.com/plexsphere/leader-exporter/internal/input"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
@@ -19,6 +20,13 @@ import (
 const (
 	DefaultTarget = "default"
 	DefaultLock   = "background-leader"
+)
+
+// The environment variables that select a lock.
+const (
+	electionVariable = "LEADER_EXPORTER_ELECTION"
+	keyVariable      = "LEADER_EXPORTER_KEY"
+	intervalVariable = "LEADER_EXPORTER_CHECK_INTERVAL"
 )
 
 // Config is the exporter's configuration. Durations that it does not set are zero.
@@ -37,7 +45,7 @@ type Config struct {
 type Target struct {
 	Name   string
 	Labels map[string]string // labels for all metrics of the target
-	Source Source
+	Source connstring.Source
 	Locks  []lockwatch.Lock
 	Jobs   Jobs
 }
@@ -46,7 +54,7 @@ type Target struct {
 // which starts with the file and the line number.
 func Load(path string) (Config, error) {
 	if path == "" {
-		source, err := FromEnvironment()
+		source, err := connstring.FromEnvironment()
 		if err != nil {
 			return Config{}, err
 		}
@@ -58,7 +66,7 @@ func Load(path string) (Config, error) {
 
 		return Config{
 			Targets: []Target{{Name: DefaultTarget, Source: source, Locks: []lockwatch.Lock{lock}}},
-			Origin:  source.Origin, IgnoredVariables: ignoredVariables([]string{source.Origin}),
+			Origin:  source.Origin, IgnoredVariables: connstring.IgnoredVariables([]string{source.Origin}),
 			Warnings: keyWarnings(keyVariable, input.Variable(keyVariable)),
 		}, nil
 	}
@@ -140,8 +148,8 @@ func parse(path, content string) (Config, error) {
 	}
 
 	c.Warnings = d.warnings
-	c.IgnoredVariables = ignoredVariables(d.used,
-		electionVariable, keyVariable, intervalVariable, passwordFileVariable, commandVariable)
+	c.IgnoredVariables = connstring.IgnoredVariables(d.used,
+		append([]string{electionVariable, keyVariable, intervalVariable}, connstring.PasswordVariables()...)...)
 	return c, d.err()
 }
 
@@ -161,11 +169,11 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 		"dsn_file": func(n *yaml.Node, at string) {
 			sources++
 			t.Source.Origin = d.location(n, at)
-			t.Source.DSNFile = File{d.location(n, at), d.required(n, at)}
+			t.Source.DSNFile = d.file(n, at)
 		},
-		"password_file": func(n *yaml.Node, at string) { t.Source.PasswordFile = File{d.location(n, at), d.required(n, at)} },
+		"password_file": func(n *yaml.Node, at string) { t.Source.PasswordFile = d.file(n, at) },
 		"password_command": func(n *yaml.Node, at string) {
-			t.Source.PasswordCommand = Command{d.location(n, at), d.scalars(n, at)}
+			t.Source.PasswordCommand = connstring.Command{Origin: d.location(n, at), Args: d.scalars(n, at)}
 			if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
 				d.problem(n, "%s: want the command and its arguments, such as [cat, /run/secrets/password]", at)
 			}
@@ -192,7 +200,7 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 		if _, err := t.Source.ConnConfig(); err != nil {
 			d.problems = append(d.problems, err.Error())
 		}
-		t.Source = t.Source.withoutLineNumbers(d.path)
+		t.Source = t.Source.WithoutLineNumbers(d.path)
 	default:
 		d.problem(n, "%s: set dsn or dsn_file, not both", at)
 	}
@@ -209,10 +217,15 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 	return t
 }
 
+// file reads the name of a file.
+func (d *decoder) file(n *yaml.Node, at string) connstring.File {
+	return connstring.File{Origin: d.location(n, at), Path: d.required(n, at)}
+}
+
 // labelName matches label names that all versions of Prometheus accept.
 var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
-// reservedLabels returns the labels that a target cannot have. Never add one, or a released configuration would fail.
+// reservedLabels returns the labels that a target cannot have. Never add one, or a working configuration would fail.
 // If a metric gets another label, package metric renames that of the target.
 func reservedLabels() []string {
 	return []string{

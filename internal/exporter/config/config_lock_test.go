@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
 
 // loadLock loads a file with one lock.
 func loadLock(t *testing.T, lock string) config.Config {
 	t.Helper()
-	c, err := config.Load(write(t, "targets:\n  - name: a\n    dsn: host=h\n    locks:\n      - "+lock+"\n"))
+	c, err := config.Load(userinput.File(t, "targets:\n  - name: a\n    dsn: host=h\n    locks:\n      - "+lock+"\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

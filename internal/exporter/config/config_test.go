@@ -3,7 +3,6 @@ package config_test
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,31 +10,17 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// openError returns Go's text for the attempt to open a file that does not exist.
-func openError(path string) string {
-	_, err := os.ReadFile(path)
-	return err.Error()
-}
-
-// write creates a file and returns its path.
-func write(t *testing.T, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "exporter.yml")
-	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func TestEveryKeyIsRead(t *testing.T) {
 	t.Setenv("PLEXSPHERE_DSN", "postgres://monitor:secret@eu.example/plexsphere")
-	secret := write(t, "password\n")
-	path := write(t, `
+	secret := userinput.File(t, "password\n")
+	path := userinput.File(t, `
 check_interval: 5s
 poll_interval: 500ms
 poll_timeout: 3s
@@ -52,7 +37,7 @@ targets:
       - {election: billing, databases: [other]}
       - {election: ""}
   - name: prod-us
-    dsn_file: `+write(t, "host=us.example dbname=plexsphere")+`
+    dsn_file: `+userinput.File(t, "host=us.example dbname=plexsphere")+`
     password_file: `+secret+`
 `)
 	got, err := config.Load(path)
@@ -148,7 +133,7 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 		},
 		"no such file": {
 			"targets:\n  - name: a\n    dsn_file: /no/such/file\n",
-			[]string{":3: targets[0].dsn_file: " + openError("/no/such/file")},
+			[]string{":3: targets[0].dsn_file: " + userinput.OpenError("/no/such/file")},
 		},
 		"password file and command": {
 			"targets:\n  - name: a\n    dsn: host=h\n    password_file: /f\n    password_command: [cat, /f]\n",
@@ -246,7 +231,7 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := write(t, tc.content)
+			path := userinput.File(t, tc.content)
 			_, err := config.Load(path)
 			if err == nil {
 				t.Fatal("no error")
@@ -265,16 +250,16 @@ func TestEachMistakeIsReportedWithItsLine(t *testing.T) {
 		})
 	}
 	if _, err := config.Load("/no/such/file"); err == nil ||
-		!strings.Contains(err.Error(), "--config.file: "+openError("/no/such/file")) {
+		!strings.Contains(err.Error(), "--config.file: "+userinput.OpenError("/no/such/file")) {
 		t.Errorf("a missing file: %v", err)
 	}
 }
 
 // A reload must not restart the watcher of such a target. Its later errors name the file and the key.
 func TestTargetStaysEqualWhenItsLineChanges(t *testing.T) {
-	path := write(t, "targets:\n"+
-		"  - name: a\n    dsn: host=h\n    password_file: "+write(t, "x")+"\n"+
-		"  - name: b\n    dsn_file: "+write(t, "host=h")+"\n")
+	path := userinput.File(t, "targets:\n"+
+		"  - name: a\n    dsn: host=h\n    password_file: "+userinput.File(t, "x")+"\n"+
+		"  - name: b\n    dsn_file: "+userinput.File(t, "host=h")+"\n")
 	before, err := config.Load(path)
 	if err != nil {
 		t.Fatal(err)
@@ -293,13 +278,13 @@ func TestTargetStaysEqualWhenItsLineChanges(t *testing.T) {
 	}
 	for i, key := range []string{"password_file", "dsn_file"} {
 		source := before.Targets[i].Source
-		for _, file := range []*config.File{&source.PasswordFile, &source.DSNFile} {
+		for _, file := range []*connstring.File{&source.PasswordFile, &source.DSNFile} {
 			if file.Path != "" {
 				file.Path = "/no/such/file"
 			}
 		}
 		if _, err := source.ConnConfig(); err == nil ||
-			!strings.HasPrefix(err.Error(), path+": "+key+": "+openError("/no/such/file")) {
+			!strings.HasPrefix(err.Error(), path+": "+key+": "+userinput.OpenError("/no/such/file")) {
 			t.Errorf("%v; want the file and %s in it", err, key)
 		}
 	}
@@ -311,7 +296,7 @@ func FuzzLoad(f *testing.F) {
 	f.Add("targets:\n  - &x {name: a}\n  - *x\n")
 	f.Add("? [a]\n: b\n")
 	f.Fuzz(func(t *testing.T, content string) {
-		c, err := config.Load(write(t, content))
+		c, err := config.Load(userinput.File(t, content))
 		if err == nil && len(c.Targets) == 0 {
 			t.Error("a configuration without a target, and no error")
 		}
@@ -338,9 +323,64 @@ func TestEnvironmentSelectsElection(t *testing.T) {
 
 func TestExampleInTheDocumentationIsValid(t *testing.T) {
 	shown := manual.Block(t, "yaml", "password_file: /run/secrets/monitor")
-	c, err := config.Load(write(t, strings.ReplaceAll(shown, "/run/secrets/monitor", write(t, "secret"))))
+	shown = strings.ReplaceAll(shown, "/run/secrets/monitor", userinput.File(t, "secret"))
+	c, err := config.Load(userinput.File(t, shown))
 	if err != nil || len(c.Targets) != 1 || len(c.Targets[0].Locks) != 1 ||
 		c.Targets[0].Locks[0].Key != lockkey.BackgroundLeader() {
 		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestVariablesThatTheFileDoesNotUseAreNamed(t *testing.T) {
+	for name, value := range map[string]string{
+		"DSN": "host=i", "DSN_FILE": userinput.File(t, "host=h"), "PASSWORD_FILE": "/password", "PASSWORD_COMMAND": "true",
+	} {
+		t.Setenv("LEADER_EXPORTER_"+name, value)
+	}
+	c, err := config.Load(userinput.File(t, "# not ${LEADER_EXPORTER_DSN}\n"+
+		"targets: [{name: a, dsn_file: '${LEADER_EXPORTER_DSN_FILE}'}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"LEADER_EXPORTER_PASSWORD_FILE", "LEADER_EXPORTER_PASSWORD_COMMAND", "LEADER_EXPORTER_DSN"}
+	if diff := cmp.Diff(want, c.IgnoredVariables); diff != "" {
+		t.Errorf("ignored variables (-want +got):\n%s", diff)
+	}
+}
+
+// White space around a connection string or a variable is not a part of it. In a password file, only the last
+// newline is not.
+func TestWhiteSpaceAroundSecretsIsRemoved(t *testing.T) {
+	const dsn = " \n postgres://u:secret@h/db?application_name=api \r\n"
+	t.Setenv("LEADER_EXPORTER_DSN", " \n")
+	t.Setenv("PLEXSPHERE_DSN", dsn)
+	t.Setenv("SECRET", "secret\n")
+	for name, content := range map[string]string{
+		"environment":          "",
+		"variable in the file": "targets: [{name: a, dsn: '${PLEXSPHERE_DSN}'}]",
+		"variable in a string": "targets: [{name: a, dsn: 'postgres://u:${SECRET}@h/db?application_name=api'}]",
+		"dsn_file":             "targets: [{name: a, dsn_file: " + userinput.File(t, dsn) + "}]",
+	} {
+		path := ""
+		if content != "" {
+			path = userinput.File(t, content)
+		}
+		loaded, err := config.Load(path)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		c, err := loaded.Targets[0].Source.ConnConfig()
+		if err != nil || c.User != "u" || c.Password != "secret" || c.RuntimeParams["application_name"] != "api" {
+			t.Errorf("%s: %v, user %q, password of %d bytes, %q", name, err, c.User, len(c.Password), c.RuntimeParams)
+		}
+	}
+	t.Setenv("LEADER_EXPORTER_PASSWORD_FILE", userinput.File(t, " a b \n")+"\n")
+	source, err := connstring.FromEnvironment()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, err := source.ConnConfig(); err != nil || c.Password != " a b " {
+		t.Errorf("password %q, %v; want the spaces of the file", c.Password, err)
 	}
 }

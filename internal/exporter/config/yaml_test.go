@@ -10,23 +10,25 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 )
 
 // randomFile returns targets that merge each other in several ways.
 func randomFile(random *rand.Rand) string {
-	text := pick(random, "", "---\n", "# ü\n") + "x-shared: &t0 {dsn: host=shared}\ntargets:"
+	text := userinput.Pick(random, "", "---\n", "# ü\n") + "x-shared: &t0 {dsn: host=shared}\ntargets:"
 	for n := range 1 + random.IntN(6) {
 		a, b := random.IntN(n+1), random.IntN(n+1)
 		keys := []string{
-			fmt.Sprintf("name: %q", fmt.Sprint(n, randomText(random))),
-			pick(random, fmt.Sprintf("<<: *t%d", a), fmt.Sprintf("<<: [*t%d, *t%d]", a, b)),
-			pick(random, "locks: ", fmt.Sprint("dsn: host=h", n), fmt.Sprintf("labels: {a: %q}", randomText(random))),
+			fmt.Sprintf("name: %q", fmt.Sprint(n, userinput.Text(random))),
+			userinput.Pick(random, fmt.Sprintf("<<: *t%d", a), fmt.Sprintf("<<: [*t%d, *t%d]", a, b)),
+			userinput.Pick(random, "locks: ", fmt.Sprint("dsn: host=h", n),
+				fmt.Sprintf("labels: {a: %q}", userinput.Text(random))),
 		}
 		random.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
 		text += fmt.Sprint("\n- &t", n+1) +
-			pick(random, " {"+strings.Join(keys, ", ")+"}", "\n  "+strings.Join(keys, "\n  "))
+			userinput.Pick(random, " {"+strings.Join(keys, ", ")+"}", "\n  "+strings.Join(keys, "\n  "))
 	}
-	return text + pick(random, "", "\n---", "\n...")
+	return text + userinput.Pick(random, "", "\n---", "\n...")
 }
 
 func TestEachFormOfAFileHasTheTargetsThatTheYAMLLibraryFinds(t *testing.T) {
@@ -41,7 +43,7 @@ func TestEachFormOfAFileHasTheTargetsThatTheYAMLLibraryFinds(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(text), &want); err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		c, err := config.Load(write(t, saved(random, text)))
+		c, err := config.Load(userinput.File(t, userinput.Saved(random, text)))
 		for _, found := range c.Targets {
 			got.Targets = append(got.Targets, target{found.Name, found.Source.DSN, struct{ A string }{found.Labels["a"]}})
 		}
@@ -57,7 +59,7 @@ func TestTabIsReportedWithItsLine(t *testing.T) {
 		for _, n := range []int{1, 2, 3, 5, 6, 7, 8} {
 			lines := strings.Split(text, "\n")
 			lines[n-1] = tab + strings.TrimSpace(lines[n-1])
-			_, err := config.Load(write(t, strings.Join(lines, "\n")))
+			_, err := config.Load(userinput.File(t, strings.Join(lines, "\n")))
 			want := fmt.Sprintf("line %d: invalid YAML: the line is indented with a tab", n)
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q: %v; want %s", lines[n-1], err, want)
@@ -75,7 +77,7 @@ func TestValidYAMLThatTheLibraryRefusesIsNotCalledInvalid(t *testing.T) {
 		"targets: []\n\t# S3CRET\n":                               "line 2: remove the tab",
 		strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000): "line 1: nested deeper",
 	} {
-		_, err := config.Load(write(t, text))
+		_, err := config.Load(userinput.File(t, text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "invalid YAML") {
 			t.Errorf("%.80q: %v; want %s", text, err, want)
 		}
@@ -93,7 +95,8 @@ func TestLargeFileIsRefusedForItsStartOnlyIfThatIsNoConfiguration(t *testing.T) 
 
 	// The end is no YAML, so an error that names the entries has not read it.
 	for _, log := range []string{lines("INFO: request %d"), lines("request %d: served"), lines("- served %d")} {
-		if _, err := config.Load(write(t, log+"}")); err == nil || !strings.Contains(err.Error(), "more than 100 entries") {
+		_, err := config.Load(userinput.File(t, log+"}"))
+	if err == nil || !strings.Contains(err.Error(), "more than 100 entries") {
 			t.Errorf("%.30q: %.200v; want the limit of entries", log, err)
 		}
 	}
@@ -103,7 +106,7 @@ func TestLargeFileIsRefusedForItsStartOnlyIfThatIsNoConfiguration(t *testing.T) 
 		"{\"targets\": [\n" + lines("{name: t%d, dsn: host=h},") + "]}",
 		lines("x-%d: {}") + "targets: [{name: a, dsn: host=h}]",
 	} {
-		if _, err := config.Load(write(t, text)); err != nil {
+		if _, err := config.Load(userinput.File(t, text)); err != nil {
 			t.Errorf("%.30q: %.200v", text, err)
 		}
 	}
@@ -141,7 +144,7 @@ func TestBadFileIsRefusedWithItsCause(t *testing.T) {
 		{"targets: [{locks: [{databases: [*]}]}]", "starts with *"},
 		{"targets: [{name: a, dsn: host=h, labels: {election: a}, locks: [{election: b}]}]", "named election"},
 	} {
-		_, err := config.Load(write(t, tc[0]))
+		_, err := config.Load(userinput.File(t, tc[0]))
 		if err == nil || !strings.Contains(err.Error(), tc[1]) || strings.Contains(err.Error(), "S3CRET") {
 			t.Errorf("%.80q: %.500v; want %s", tc[0], err, tc[1])
 		}

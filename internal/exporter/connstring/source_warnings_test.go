@@ -1,4 +1,4 @@
-package config_test
+package connstring_test
 
 import (
 	"crypto/tls"
@@ -10,13 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 )
 
 // warningsOf returns all that the exporter says about a valid source.
-func warningsOf(t *testing.T, source config.Source) string {
+func warningsOf(t *testing.T, source connstring.Source) string {
 	t.Helper()
 	if _, err := source.ConnConfig(); err != nil {
 		t.Fatal(err)
@@ -27,16 +26,16 @@ func warningsOf(t *testing.T, source config.Source) string {
 func TestSettingThatDoesNotApplyIsNamed(t *testing.T) {
 	server := httptest.NewTLSServer(nil)
 	server.Close()
-	root := write(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	root := userinput.File(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 	home := t.TempDir()
 	if err := os.Mkdir(filepath.Join(home, ".postgresql"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Rename(write(t, ""), filepath.Join(home, ".postgresql", "root.crl")); err != nil {
+	if err := os.Rename(userinput.File(t, ""), filepath.Join(home, ".postgresql", "root.crl")); err != nil {
 		t.Fatal(err)
 	}
-	services := write(t, "[s]\nhost=h\nwork_mem=S3CRET\noptions=-c jit=S3CRET\n")
-	passwords := write(t, "h:*:*:*:S3CRET\n")
+	services := userinput.File(t, "[s]\nhost=h\nwork_mem=S3CRET\noptions=-c jit=S3CRET\n")
+	passwords := userinput.File(t, "h:*:*:*:S3CRET\n")
 	for _, tc := range []struct{ variable, dsn, want string }{ // an empty want means no warning
 		{"", "postgres://u:S3CRET@h/db?sslmode=verify-full&connect_timeout=5&application_name=a&gssencmode=disable", ""},
 		{"", "host=h pgaudit.log=S3CRET", "ignoring settings of PostgreSQL: pgaudit.log ("},
@@ -79,7 +78,7 @@ func TestSettingThatDoesNotApplyIsNamed(t *testing.T) {
 		{"", "host=h passfile=/no/such/file", "passfile: stat /no/such/file"},
 		{"", "host=h passfile=S3CRET", "passfile: cannot read the file"},
 		{"PGPASSFILE=" + passwords, "host=/sockets", ""},
-		{"PGPASSFILE=" + write(t, "/sockets:*:*:*:S3CRET\n"), "host=/sockets", ""},
+		{"PGPASSFILE=" + userinput.File(t, "/sockets:*:*:*:S3CRET\n"), "host=/sockets", ""},
 		{"", "postgres://h/db?options=-c+search_path%3DS3CRET", "%20 in a URL"},
 		{"", "postgres://h/db?options=endpoint%3DS3CRET+--work-mem%3D1MB", "%20 in a URL"},
 		{"", "postgres://h/db?options=-c%20app.a%3D1+-c+app.b%3DS3CRET", "%20 in a URL"},
@@ -94,7 +93,7 @@ func TestSettingThatDoesNotApplyIsNamed(t *testing.T) {
 			if name, value, isSet := strings.Cut(tc.variable, "="); isSet {
 				t.Setenv(name, value)
 			}
-			got := warningsOf(t, config.Source{DSN: tc.dsn})
+			got := warningsOf(t, connstring.Source{DSN: tc.dsn})
 			if !strings.Contains(got, tc.want) || tc.want == "" && got != "" || strings.Contains(got, "S3CRET") {
 				t.Errorf("%s %s: warnings %q", tc.variable, tc.dsn, got)
 			}
@@ -103,38 +102,21 @@ func TestSettingThatDoesNotApplyIsNamed(t *testing.T) {
 }
 
 func TestPasswordThatIsEmptyOrOverriddenIsNamed(t *testing.T) {
-	t.Setenv("PGPASSFILE", write(t, ""))
-	empty := config.File{Origin: "FILE", Path: write(t, "\r\n")}
-	filled := config.File{Origin: "FILE", Path: write(t, "S3CRET")}
-	for want, source := range map[string]config.Source{
+	t.Setenv("PGPASSFILE", userinput.File(t, ""))
+	empty := connstring.File{Origin: "FILE", Path: userinput.File(t, "\r\n")}
+	filled := connstring.File{Origin: "FILE", Path: userinput.File(t, "S3CRET")}
+	for want, source := range map[string]connstring.Source{
 		"FILE: " + empty.Path + " is empty": {DSN: "host=h", PasswordFile: empty},
 		"FILE overrides another password":   {DSN: "host=h password=other-S3CRET", PasswordFile: filled},
 		"":                                  {DSN: "host=h password=S3CRET", PasswordFile: filled},
 		"COMMAND overrides another password": {
-			DSN: "host=h password=S3CRET", PasswordCommand: config.Command{Origin: "COMMAND", Args: []string{"true"}},
+			DSN: "host=h password=S3CRET", PasswordCommand: connstring.Command{Origin: "COMMAND", Args: []string{"true"}},
 		},
 	} {
 		got := warningsOf(t, source)
 		if !strings.HasPrefix(got, want) || want == "" && got != "" || strings.Contains(got, "S3CRET") {
 			t.Errorf("warnings %q, want %q", got, want)
 		}
-	}
-}
-
-func TestVariablesThatTheFileDoesNotUseAreNamed(t *testing.T) {
-	for name, value := range map[string]string{
-		"DSN": "host=i", "DSN_FILE": write(t, "host=h"), "PASSWORD_FILE": "/password", "PASSWORD_COMMAND": "true",
-	} {
-		t.Setenv("LEADER_EXPORTER_"+name, value)
-	}
-	c, err := config.Load(write(t, "# not ${LEADER_EXPORTER_DSN}\n"+
-		"targets: [{name: a, dsn_file: '${LEADER_EXPORTER_DSN_FILE}'}]"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := []string{"LEADER_EXPORTER_PASSWORD_FILE", "LEADER_EXPORTER_PASSWORD_COMMAND", "LEADER_EXPORTER_DSN"}
-	if diff := cmp.Diff(want, c.IgnoredVariables); diff != "" {
-		t.Errorf("ignored variables (-want +got):\n%s", diff)
 	}
 }
 
@@ -148,7 +130,7 @@ func TestCommaAfterHostOrPortIsDroppedWithAWarning(t *testing.T) {
 		"host=h, port=7,8 password=p":      ":8 p []",
 		"host=h port=7 password='host=p,'": "h:7 host=p, []",
 	} {
-		source := config.Source{DSN: dsn + " sslmode=disable"}
+		source := connstring.Source{DSN: dsn + " sslmode=disable"}
 		c, err := source.ConnConfig()
 		if err != nil {
 			t.Errorf("%s: %v", dsn, err)
@@ -175,7 +157,7 @@ func TestLeastVersionOfTLSAppliesInAnyCase(t *testing.T) {
 		{"TLSv1.3", "ssl_min_protocol_version=tlsv1.2", false},
 	} {
 		t.Setenv("PGSSLMINPROTOCOLVERSION", tc.variable)
-		c, err := config.Source{DSN: "host=h sslmode=require " + tc.key}.ConnConfig()
+		c, err := connstring.Source{DSN: "host=h sslmode=require " + tc.key}.ConnConfig()
 		if err != nil || (c.TLSConfig.MinVersion == tls.VersionTLS13) != tc.is13 {
 			t.Errorf("%+v: wrong version, or %v", tc, err)
 		}

@@ -1,4 +1,4 @@
-package config_test
+package connstring_test
 
 import (
 	"context"
@@ -14,14 +14,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 )
 
 // source returns a source whose password comes from a shell script.
-func source(script string) config.Source {
-	command := config.Command{Origin: "password_command", Args: []string{"sh", "-c", script}}
-	return config.Source{DSN: "host=h", PasswordCommand: command}
+func source(script string) connstring.Source {
+	command := connstring.Command{Origin: "password_command", Args: []string{"sh", "-c", script}}
+	return connstring.Source{DSN: "host=h", PasswordCommand: command}
 }
 
 func TestPasswordOfCommandIsUsedForFiveMinutes(t *testing.T) {
@@ -117,7 +117,7 @@ func TestCommandInAVariableSaysThatItNeedsAShell(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv("LEADER_EXPORTER_DSN", "host=h")
 	t.Setenv("LEADER_EXPORTER_PASSWORD_COMMAND", "/bin/echo secret")
-	if _, err := config.FromEnvironment(); err == nil || !strings.Contains(err.Error(), "PASSWORD_COMMAND needs sh") {
+	if _, err := connstring.FromEnvironment(); err == nil || !strings.Contains(err.Error(), "PASSWORD_COMMAND needs sh") {
 		t.Error(err)
 	}
 }

@@ -1,4 +1,4 @@
-package config_test
+package connstring_test
 
 import (
 	"context"
@@ -11,8 +11,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 	"github.com/plexsphere/leader-exporter/internal/safesql"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 )
 
 // connectToScript connects to a server that sends the next answer after each message of the client, and then hangs up.
@@ -71,10 +72,10 @@ func TestErrorOfTheServerIsKeptInAnyLanguage(t *testing.T) {
 }
 
 func TestTranslatedRefusalNamesTheEmptyPasswordFile(t *testing.T) {
-	file := config.File{Origin: "password_file", Path: write(t, "")}
+	file := connstring.File{Origin: "password_file", Path: userinput.File(t, "")}
 
 	for code, want := range map[string]bool{"28P01": true, "3D000": false} {
-		settings, err := config.Source{DSN: "host=/script", PasswordFile: file}.ConnConfig()
+		settings, err := connstring.Source{DSN: "host=/script", PasswordFile: file}.ConnConfig()
 		if err != nil {
 			t.Fatal(err)
 		}

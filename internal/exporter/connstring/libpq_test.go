@@ -1,4 +1,4 @@
-package config_test
+package connstring_test
 
 import (
 	"crypto/tls"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 )
 
 func TestVariablesOfLibpqAreRefusedOnlyWhereTheyMatter(t *testing.T) {
@@ -26,7 +26,7 @@ func TestVariablesOfLibpqAreRefusedOnlyWhereTheyMatter(t *testing.T) {
 		{"PGHOSTADDR", "h", "host=h", "PGHOSTADDR: want one IP address"},
 	} {
 		t.Setenv(tc.variable, tc.value)
-		source := config.Source{DSN: tc.dsn}
+		source := connstring.Source{DSN: tc.dsn}
 		_, err := source.ConnConfig()
 		if got := fmt.Sprint(err, source.Warnings()); !strings.Contains(got, tc.want) {
 			t.Errorf("%+v: %s", tc, got)
@@ -39,7 +39,7 @@ func TestVariablesOfLibpqRestrictTheConnection(t *testing.T) {
 	t.Setenv("PGSSLMINPROTOCOLVERSION", "TLSv1.3")
 	t.Setenv("PGHOSTADDR", "127.0.0.2")
 	t.Setenv("PGHOST", "")
-	c, err := config.Source{DSN: "host=localhost,localhost sslmode=require"}.ConnConfig()
+	c, err := connstring.Source{DSN: "host=localhost,localhost sslmode=require"}.ConnConfig()
 	if err != nil {
 		t.Fatal(err)
 	}

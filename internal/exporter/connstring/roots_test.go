@@ -1,4 +1,4 @@
-package config_test
+package connstring_test
 
 import (
 	"context"
@@ -15,10 +15,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/selfsigned"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 )
 
 // certificate returns a new certificate for 127.0.0.1 and its key as PEM.
@@ -43,7 +44,7 @@ func bundle(t *testing.T) string {
 
 func connConfig(t *testing.T, dsn string) *pgx.ConnConfig {
 	t.Helper()
-	settings, err := config.Source{DSN: dsn}.ConnConfig()
+	settings, err := connstring.Source{DSN: dsn}.ConnConfig()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,12 +69,12 @@ func rootOrigins() map[string]func(*testing.T) (keys, file string) {
 	return map[string]func(*testing.T) (string, string){
 		"sslrootcert": func(t *testing.T) (string, string) {
 			t.Helper()
-			file := write(t, "")
+			file := userinput.File(t, "")
 			return "sslrootcert=" + file, file
 		},
 		"PGSSLROOTCERT": func(t *testing.T) (string, string) {
 			t.Helper()
-			file := write(t, "")
+			file := userinput.File(t, "")
 			t.Setenv("PGSSLROOTCERT", file)
 			return "", file
 		},
@@ -85,8 +86,8 @@ func rootOrigins() map[string]func(*testing.T) (keys, file string) {
 		},
 		"service file": func(t *testing.T) (string, string) {
 			t.Helper()
-			file := write(t, "")
-			return "service=db servicefile=" + write(t, "[db]\nsslrootcert="+file+"\n"), file
+			file := userinput.File(t, "")
+			return "service=db servicefile=" + userinput.File(t, "[db]\nsslrootcert="+file+"\n"), file
 		},
 	}
 }
@@ -99,9 +100,9 @@ func TestConnectionsShareEqualRootCertificates(t *testing.T) {
 			overwrite(t, file, roots)
 
 			first := connConfig(t, "host=a sslmode=verify-full "+keys).TLSConfig.RootCAs
-			other := connConfig(t, "host=b sslmode=verify-full sslrootcert="+write(t, bundle(t)))
+			other := connConfig(t, "host=b sslmode=verify-full sslrootcert="+userinput.File(t, bundle(t)))
 			again := connConfig(t, "host=c,d sslmode=verify-ca "+keys)
-			copied := connConfig(t, "host=e sslmode=require sslrootcert="+write(t, roots))
+			copied := connConfig(t, "host=e sslmode=require sslrootcert="+userinput.File(t, roots))
 
 			for i, got := range []*tls.Config{again.TLSConfig, again.Fallbacks[0].TLSConfig, copied.TLSConfig} {
 				if first == nil || got.RootCAs != first || got.ClientCAs != first {
@@ -117,7 +118,7 @@ func TestConnectionsShareEqualRootCertificates(t *testing.T) {
 }
 
 func TestRootCertificatesThatNobodyUsesAreFreed(t *testing.T) {
-	dsn := "host=h sslmode=verify-full sslrootcert=" + write(t, bundle(t))
+	dsn := "host=h sslmode=verify-full sslrootcert=" + userinput.File(t, bundle(t))
 	roots := weak.Make(connConfig(t, dsn).TLSConfig.RootCAs)
 
 	runtime.GC()
@@ -176,7 +177,7 @@ func TestEachConnectionTrustsOnlyWhatItsFileHasNow(t *testing.T) {
 						t.Errorf("version %d of the file: the server is trusted: %v", i, got)
 					}
 
-					if trusts(t, dsn+"sslrootcert="+write(t, wrong)) {
+					if trusts(t, dsn+"sslrootcert="+userinput.File(t, wrong)) {
 						t.Errorf("version %d of the file: a target with another file trusts the server", i)
 					}
 				}
@@ -187,7 +188,7 @@ func TestEachConnectionTrustsOnlyWhatItsFileHasNow(t *testing.T) {
 
 func TestSharedRootsStillNeedTheRightHostName(t *testing.T) {
 	server, cert := tlsServer(t)
-	dsn := server + " sslmode=verify-full sslrootcert=" + write(t, cert)
+	dsn := server + " sslmode=verify-full sslrootcert=" + userinput.File(t, cert)
 	if !trusts(t, dsn) {
 		t.Fatal("the right name is refused")
 	}

@@ -1,10 +1,10 @@
-package config_test
+package connstring_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
 )
 
 func TestAnotherProgramsFormIsRefusedOnceWithItsCause(t *testing.T) {
@@ -44,7 +44,7 @@ func TestAnotherProgramsFormIsRefusedOnceWithItsCause(t *testing.T) {
 		"special characters in the password": {"postgres://mon:a #S3CRET@db/shop"},
 	} {
 		for _, dsn := range all {
-			_, err := config.Source{DSN: dsn}.ConnConfig()
+			_, err := connstring.Source{DSN: dsn}.ConnConfig()
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "S3CRET") {
 				t.Errorf("%q: %v; want %s", dsn, err, want)
 			}

@@ -1,4 +1,4 @@
-package config
+package connstring
 
 import (
 	"errors"
@@ -13,16 +13,13 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/input"
 )
 
-// The environment variables that select a database and a lock.
+// The environment variables that select a database.
 const (
 	dsnVariable          = "LEADER_EXPORTER_DSN"
 	dsnFileVariable      = "LEADER_EXPORTER_DSN_FILE"
 	fallbackVariable     = "PLEXSPHERE_DSN"
 	passwordFileVariable = "LEADER_EXPORTER_PASSWORD_FILE"
 	commandVariable      = "LEADER_EXPORTER_PASSWORD_COMMAND"
-	electionVariable     = "LEADER_EXPORTER_ELECTION"
-	keyVariable          = "LEADER_EXPORTER_KEY"
-	intervalVariable     = "LEADER_EXPORTER_CHECK_INTERVAL"
 )
 
 // Source says where a connection string comes from. Its files are read again for each connection.
@@ -70,9 +67,12 @@ func FromEnvironment() (Source, error) {
 	return s, err
 }
 
-// ignoredVariables returns which of the variables that name a database, and of others, have no effect. A copy of a
+// PasswordVariables returns the names of the variables that select a password.
+func PasswordVariables() []string { return []string{passwordFileVariable, commandVariable} }
+
+// IgnoredVariables returns which of the variables that name a database, and of others, have no effect. A copy of a
 // connection string that is used counts as used.
-func ignoredVariables(used []string, others ...string) (ignored []string) {
+func IgnoredVariables(used []string, others ...string) (ignored []string) {
 	for _, name := range append(others, dsnVariable, dsnFileVariable, fallbackVariable) {
 		value := input.Variable(name)
 		isSame := func(u string) bool { return u == name || !slices.Contains(others, name) && input.Variable(u) == value }
@@ -144,9 +144,9 @@ func (s Source) parse() (p parsed, err error) {
 	return p, nil
 }
 
-// withoutLineNumbers removes the line numbers from the origins. A target that only moved within the file is then equal
+// WithoutLineNumbers removes the line numbers from the origins. A target that only moved within the file is then equal
 // to the old one, so a reload keeps its watcher.
-func (s Source) withoutLineNumbers(path string) Source {
+func (s Source) WithoutLineNumbers(path string) Source {
 	s.Origin = path + ": dsn"
 	if s.DSNFile.Path != "" {
 		s.Origin = path + ": dsn_file"

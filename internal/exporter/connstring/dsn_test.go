@@ -1,4 +1,4 @@
-package config_test
+package connstring_test
 
 import (
 	"fmt"
@@ -9,7 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/exporter/config"
+	"github.com/plexsphere/leader-exporter/internal/exporter/connstring"
+	"github.com/plexsphere/leader-exporter/internal/testing/userinput"
 )
 
 // replicas is a connection string of replicas that use pgxpool.
@@ -51,7 +52,7 @@ func TestConnectionStringsOfApplicationsWork(t *testing.T) {
 		},
 		{"host=h options='-c statement_timeout=5s'", params{}, nil},
 	} {
-		source := config.Source{DSN: tc.dsn}
+		source := connstring.Source{DSN: tc.dsn}
 		c, err := source.ConnConfig()
 		if err != nil {
 			t.Errorf("%s: %v", tc.dsn, err)
@@ -68,7 +69,7 @@ func TestConnectionStringsOfApplicationsWork(t *testing.T) {
 
 // An unknown key, and a key that asks for more security than the exporter provides, are refused by name.
 func TestUnsupportedKeysAreRefusedByName(t *testing.T) {
-	service := write(t, "[s]\nhost=h\nsslcrl=/crl\n[typo]\nsslmoed=require\n")
+	service := userinput.File(t, "[s]\nhost=h\nsslcrl=/crl\n[typo]\nsslmoed=require\n")
 	t.Setenv("PGSERVICEFILE", service)
 	for dsn, want := range map[string]string{
 		"host=h sslcrl=/crl":                         "sslcrl is not supported: remove it if",
@@ -85,54 +86,17 @@ func TestUnsupportedKeysAreRefusedByName(t *testing.T) {
 		"u:secret@h/db?sslmode=require":              "want postgres://… or host=… dbname=…",
 		"jdbc:postgresql://h/db?user=u&password=s":   "want a URL that starts with postgres://",
 	} {
-		if _, err := (config.Source{DSN: dsn}).ConnConfig(); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := (connstring.Source{DSN: dsn}).ConnConfig(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %s", dsn, err, want)
 		}
 	}
 	t.Setenv("PGREQUIREPEER", "postgres")
-	_, err := (config.Source{DSN: "host=/sockets"}).ConnConfig()
+	_, err := (connstring.Source{DSN: "host=/sockets"}).ConnConfig()
 	if err == nil || !strings.Contains(err.Error(), "PGREQUIREPEER is not supported") {
 		t.Errorf("PGREQUIREPEER: %v", err)
 	}
-	if _, err := (config.Source{DSN: "host=/sockets requirepeer=''"}).ConnConfig(); err != nil {
+	if _, err := (connstring.Source{DSN: "host=/sockets requirepeer=''"}).ConnConfig(); err != nil {
 		t.Errorf("the connection string does not override PGREQUIREPEER: %v", err)
-	}
-}
-
-// White space around a connection string or a variable is not a part of it. In a password file, only the last
-// newline is not.
-func TestWhiteSpaceAroundSecretsIsRemoved(t *testing.T) {
-	const dsn = " \n postgres://u:secret@h/db?application_name=api \r\n"
-	t.Setenv("LEADER_EXPORTER_DSN", " \n")
-	t.Setenv("PLEXSPHERE_DSN", dsn)
-	t.Setenv("SECRET", "secret\n")
-	for name, content := range map[string]string{
-		"environment":          "",
-		"variable in the file": "targets: [{name: a, dsn: '${PLEXSPHERE_DSN}'}]",
-		"variable in a string": "targets: [{name: a, dsn: 'postgres://u:${SECRET}@h/db?application_name=api'}]",
-		"dsn_file":             "targets: [{name: a, dsn_file: " + write(t, dsn) + "}]",
-	} {
-		path := ""
-		if content != "" {
-			path = write(t, content)
-		}
-		loaded, err := config.Load(path)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		c, err := loaded.Targets[0].Source.ConnConfig()
-		if err != nil || c.User != "u" || c.Password != "secret" || c.RuntimeParams["application_name"] != "api" {
-			t.Errorf("%s: %v, user %q, password of %d bytes, %q", name, err, c.User, len(c.Password), c.RuntimeParams)
-		}
-	}
-	t.Setenv("LEADER_EXPORTER_PASSWORD_FILE", write(t, " a b \n")+"\n")
-	source, err := config.FromEnvironment()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c, err := source.ConnConfig(); err != nil || c.Password != " a b " {
-		t.Errorf("password %q, %v; want the spaces of the file", c.Password, err)
 	}
 }
 
@@ -163,7 +127,7 @@ func TestNoPartOfAnUnquotedPasswordIsShown(t *testing.T) {
 			"u:%s@h/db?sslmode=disable",
 			"jdbc:postgresql://u:%s@h/db?ssl=true",
 		} {
-			source := config.Source{DSN: fmt.Sprintf(form, password)}
+			source := connstring.Source{DSN: fmt.Sprintf(form, password)}
 			shown := fmt.Sprint(source.IgnoredKeys(), source.Warnings())
 			if c, err := source.ConnConfig(); err != nil {
 				shown += err.Error()

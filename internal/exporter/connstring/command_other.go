@@ -1,6 +1,6 @@
 //go:build !unix
 
-package config
+package connstring
 
 import "os/exec"
 
