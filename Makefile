@@ -128,7 +128,7 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 
 # These tests compare a generated file with its source, and write it with -update.
 GENERATORS = -vet=off -count=1 -run '^Test(Shipped.*|Documentation.*|.*Chart.*|ExampleConfig|OpenAPIFile.*)$$'
-GENERATING = ./alerts ./deploy/prometheus ./internal/exporter/web
+GENERATING = ./alerts ./internal/demo/promconfig ./internal/exporter/web
 # These write the tables of flags and metrics. They run one after another, because several write to the same page.
 TABLES = -p 1 -vet=off -count=1 -run '^TestDocumentation' ./background ./cmd/leader-exporter ./collector \
 	./internal/exporter/jobs

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/alerts"
-	"github.com/plexsphere/leader-exporter/deploy/prometheus"
+	"github.com/plexsphere/leader-exporter/internal/demo/promconfig"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
@@ -28,7 +28,7 @@ const exporterConfig = `targets: [{name: postgres, dsn: %q, locks: [{key: %v}]}]
 // as the electors. It sets their addresses.
 func (r *run) startMonitor(t *testing.T) error {
 	t.Helper()
-	setup := prometheus.Setup{ScrapeInterval: scrapeInterval, EvaluationInterval: scrapeInterval}
+	setup := promconfig.Setup{ScrapeInterval: scrapeInterval, EvaluationInterval: scrapeInterval}
 	for i, d := range r.deployments {
 		d.exporter = r.startExporter(t, d.name, d.lock, d.key)
 		exporters := []string{d.exporter}
@@ -41,9 +41,9 @@ func (r *run) startMonitor(t *testing.T) error {
 		}
 
 		setup.Deployments = append(setup.Deployments,
-			prometheus.Deployment{Name: d.name, Replicas: d.metrics, Exporters: exporters})
+			promconfig.Deployment{Name: d.name, Replicas: d.metrics, Exporters: exporters})
 	}
-	config, err := prometheus.Config(setup)
+	config, err := promconfig.Config(setup)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (r *run) startMonitor(t *testing.T) error {
 		return err
 	}
 	const name = "prometheus.yml"
-	err = errors.Join(r.cluster.Write(prometheus.RuleFile, string(rules)), r.cluster.Write(name, string(config)))
+	err = errors.Join(r.cluster.Write(promconfig.RuleFile, string(rules)), r.cluster.Write(name, string(config)))
 	if err == nil {
 		r.prometheus = rig.Prometheus(t, r.cluster.Path(name), t.TempDir()).Address
 	}

@@ -1,8 +1,8 @@
-// Package prometheus generates a Prometheus configuration that scrapes replicas and exporters and evaluates the alert
+// Package promconfig generates a Prometheus configuration that scrapes replicas and exporters and evaluates the alert
 // rules.
 //
-// The file prometheus.yml is generated from an example. The demo generates one for its own processes.
-package prometheus
+// deploy/prometheus/prometheus.yml is generated from an example. The demo generates one for its own processes.
+package promconfig
 
 import (
 	"bytes"
@@ -42,14 +42,14 @@ func Config(s Setup) ([]byte, error) {
 		"duration": duration, "list": list,
 	}).Parse(configTemplate)
 	if err != nil {
-		return nil, fmt.Errorf("prometheus: %w", err)
+		return nil, fmt.Errorf("promconfig: %w", err)
 	}
 	var out bytes.Buffer
 	if err := t.Execute(&out, struct {
 		Setup
 		RuleFile string
 	}{s, RuleFile}); err != nil {
-		return nil, fmt.Errorf("prometheus: %w", err)
+		return nil, fmt.Errorf("promconfig: %w", err)
 	}
 	return out.Bytes(), nil
 }

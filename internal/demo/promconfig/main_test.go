@@ -1,4 +1,4 @@
-package prometheus_test
+package promconfig_test
 
 import (
 	"testing"
