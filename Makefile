@@ -161,7 +161,7 @@ BENCH_NEEDS = prometheus-sql-exporter prometheus-postgres-exporter
 BENCH_FLAGS ?=
 
 .PHONY: bench
-bench: ## Compare with sql_exporter, postgres_exporter and client-go, and print the table of docs/performance.md
+bench: ## Compare with sql_exporter, postgres_exporter and client-go, and print the tables of the manual
 	@dev/tools/setup.sh go git postgresql $(BENCH_NEEDS)
 	@$(GO) -C $(BENCH) run . $(BENCH_FLAGS)
 

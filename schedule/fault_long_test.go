@@ -144,7 +144,7 @@ func buildEarlierReplica(t *testing.T) string {
 	program := filepath.Join(t.TempDir(), "earlier")
 	err := os.CopyFS(filepath.Dir(program), os.DirFS("testdata/earlier"))
 	if err == nil {
-		err = build.Release(t.Context(), build.Baseline, filepath.Dir(program), "main.go", program)
+		err = build.WithBaseline(t.Context(), filepath.Dir(program), "main.go", program)
 	}
 	if errors.Is(err, build.ErrNoCommit) {
 		t.Log("all replicas are of today:", err)

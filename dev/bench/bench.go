@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -26,7 +25,7 @@ type bench struct {
 	folder   string // for temporary files
 	exporter string // path of the leader-exporter binary
 	root     string // root of the main module
-	released string // root of a copy of the earlier release, which also has its leader-exporter
+	released string // root of a copy of the baseline commit, which also has its leader-exporter
 	template *pgserver.Template
 	rows     []row // of the current part
 
@@ -96,15 +95,14 @@ func (b *bench) reportTable(name string) error {
 	return updatePages(b.page, name, table(forManual(b.rows)))
 }
 
-// buildExporters builds the exporter of the checkout, and that of the earlier release.
+// buildExporters builds the exporter of the checkout, and that of the baseline commit.
 func (b *bench) buildExporters(ctx context.Context) error {
-	b.plan.release = cmp.Or(b.plan.release, build.Baseline)
-	b.logf("building the exporter, and that of %s", b.plan.release)
+	b.logf("building the exporter, and that of %s", build.Baseline)
 	b.exporter, b.released = filepath.Join(b.folder, ours), filepath.Join(b.folder, "released")
 	if err := os.Mkdir(b.released, 0o700); err != nil {
 		return err
 	}
-	if err := build.Release(ctx, b.plan.release, b.released, "./cmd/leader-exporter", ours); err != nil {
+	if err := build.WithBaseline(ctx, b.released, "./cmd/leader-exporter", ours); err != nil {
 		return err
 	}
 	return build.Commands(ctx, b.folder)
@@ -138,9 +136,6 @@ func (b *bench) logf(format string, args ...any) {
 // add adds rows to the table. It fails if a measurement has no samples.
 func (b *bench) add(rows ...row) error {
 	for _, r := range rows {
-		if r.alternative == released {
-			r.alternative = releasePrefix + b.plan.release
-		}
 		if len(r.ours) == 0 || r.alternative != "" && len(r.theirs) == 0 {
 			return fmt.Errorf("%s, compared with %q: no samples", r.what, r.alternative)
 		}

@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"golang.org/x/perf/benchfmt"
-
-	"github.com/plexsphere/leader-exporter/internal/testing/build"
 )
 
 // goBenchmarks runs the Go benchmarks of a package. It returns their results by name and unit, with times in seconds.
@@ -95,7 +93,7 @@ func measureRules(ctx context.Context, b *bench) error {
 	add := func(what, unit, metric string, maxRatio float64) error {
 		return b.add(row{
 			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], maxRatio: maxRatio,
-			alternative: releasePrefix + build.Baseline, theirs: found[[2]string{"Rules/released", metric}],
+			alternative: released, theirs: found[[2]string{"Rules/released", metric}],
 		})
 	}
 	return cmp.Or(

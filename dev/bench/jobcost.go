@@ -30,7 +30,7 @@ func (b *bench) measureJobCost(ctx context.Context) error {
 	}
 	few := b.plan.targets
 	for _, kind := range []string{"CronTx", "Cron", "standby"} {
-		var ofFew, ofMany, released jobCost
+		var ofFew, ofMany, before jobCost
 		for range b.plan.rounds {
 			if err := cmp.Or(ofFew.measure(ctx, server, programs[0], kind, few),
 				ofMany.measure(ctx, server, programs[0], kind, 10*few)); err != nil {
@@ -45,9 +45,9 @@ func (b *bench) measureJobCost(ctx context.Context) error {
 				maxRatio: 12,
 			})
 		} else {
-			err = cmp.Or(released.measure(ctx, server, programs[1], kind, few), b.add(row{
+			err = cmp.Or(before.measure(ctx, server, programs[1], kind, few), b.add(row{
 				what: "Statements per run of `" + kind + "`, including the first read", ours: ofFew.statements,
-				alternative: releasePrefix + b.plan.release, theirs: released.statements, maxRatio: 1,
+				alternative: released, theirs: before.statements, maxRatio: 1,
 			}))
 		}
 		if err := cmp.Or(err, b.add(row{

@@ -5,7 +5,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -46,7 +45,6 @@ type plan struct {
 	window    time.Duration // how long to measure the CPU time of standbys
 	lossPoll  time.Duration // poll interval while the leader is lost
 	benchTime string        // -benchtime of the Go benchmarks
-	release   string        // the commit to compare with; empty means build.Baseline
 }
 
 func fullPlan() plan {
@@ -63,8 +61,8 @@ func smokePlan() plan {
 	return plan{
 		rounds: 1, scrapes: 5, scraping: 200 * time.Millisecond, minute: time.Second, latency: 200 * time.Millisecond,
 		locks: 100, manyLocks: 100, losses: 1, targets: 3, standbys: 3, window: time.Second, benchTime: "1x",
-		lossPoll: 100 * time.Millisecond, release: "HEAD", // a shallow clone has no other commit
-		terms: 100, views: 1, takeovers: 1,
+		lossPoll: 100 * time.Millisecond,
+		terms:    100, views: 1, takeovers: 1,
 	}
 }
 
@@ -106,7 +104,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		"comma-separated `list` of parts to run: "+strings.Join(names(), ", ")+" (default all)")
 	update := flags.String("update", "",
 		"also replace the tables of these parts in this `file`, and in "+maintainersPage+" beside it")
-	release := flags.String("release", "", "compare with this `commit` (default build.Baseline)")
 	baselineDSN := flags.String("baseline", "",
 		"only run SELECT 1 every second on the server at this `DSN`; used internally")
 	if err := flags.Parse(args); err != nil {
@@ -132,7 +129,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if *short {
 		b.plan = smokePlan()
 	}
-	b.plan.release = cmp.Or(*release, b.plan.release)
 	if err := b.run(ctx, wanted); err != nil {
 		fmt.Fprintf(stderr, "bench: %v\n", err)
 		return 1

@@ -147,11 +147,11 @@ func comparisonTable(rows []row) string {
 	return text.String()
 }
 
-// forManual removes the targets and the comparisons with earlier releases, which help no reader of the manual. Today's
+// forManual removes the targets and the comparisons with the last release, which help no reader of the manual. Today's
 // result stays, unless the row before has it too.
 func forManual(rows []row) (kept []row) {
 	for i, r := range rows {
-		if strings.HasPrefix(r.alternative, releasePrefix) {
+		if r.alternative == released {
 			if i > 0 && rows[i-1].what == r.what {
 				continue
 			}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// recordAPI writes the API of the libraries that the manual shows to a file. apidiff writes a zip file with an entry
+// recordAPI writes the API of the packages that users can import to a file. apidiff writes a zip file with an entry
 // for each package of the module.
 func recordAPI(t *testing.T, file string) {
 	t.Helper()
@@ -18,11 +18,11 @@ func recordAPI(t *testing.T, file string) {
 	packages, err := zip.OpenReader(whole)
 	must(t, err)
 	defer packages.Close()
-	library := regexp.MustCompile(`^` + module + `/(background|leader|lockkey|loop|schedule|worker)\b`)
+	private := regexp.MustCompile(`^` + module + `/(cmd|dashboards|examples|internal)\b`)
 	var content strings.Builder
 	public := zip.NewWriter(&content)
 	for _, entry := range packages.File {
-		if entry.Name == "module" || library.MatchString(entry.Name) {
+		if !private.MatchString(entry.Name) {
 			must(t, public.Copy(entry))
 		}
 	}

@@ -38,7 +38,7 @@ func checkHistory(t *testing.T, folder string) {
 	requireTerms(t, want, printTerms(t, "--history.path="+path))
 }
 
-// requireTerms compares lines of JSON. It ignores the fields that the release did not print, but a term without an
+// requireTerms compares lines of JSON. It ignores the fields that the sample lacks, but a term without an
 // end must not get one.
 func requireTerms(t *testing.T, want, got string) {
 	t.Helper()

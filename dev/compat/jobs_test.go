@@ -20,7 +20,7 @@ func storedJobs(t *testing.T, folder string) *pgtest.DB {
 	return db
 }
 
-// checkJobs requires that the command jobs prints each field as the release did. Only time can make a job overdue.
+// checkJobs requires that the command jobs prints each field as the sample has it. Only time can make a job overdue.
 func checkJobs(t *testing.T, folder string) {
 	db := storedJobs(t, folder)
 	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)

@@ -19,8 +19,8 @@ import (
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
-// checkSchedule runs today's jobs on the rows of the release. Each goes on from its stored due time, and loses nothing.
-// That holds for the table's owner, and for a role that has only the rights that the release needed.
+// checkSchedule runs today's jobs on the rows of the sample. Each goes on from its stored due time, and loses nothing.
+// That holds for the table's owner, and for a role that has only the rights that this format needs.
 func checkSchedule(t *testing.T, folder string) {
 	t.Run("owner", func(t *testing.T) { checkScheduleAs(t, folder, true) })
 	t.Run("old grants", func(t *testing.T) { checkScheduleAs(t, folder, false) })

@@ -46,18 +46,16 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	code := usage
 	var p plan
 	var dsn string
-	commits := []string{build.Baseline}
 	root := &cobra.Command{Use: "proof", Long: help, RunE: func(*cobra.Command, []string) error {
 		if p.transactions < 1 || p.handovers < 1 || p.interval < time.Millisecond {
 			return errors.New("want at least one transaction, one handover and 1ms")
 		}
 		code = failed
-		return prove(ctx, cmp.Or(dsn, input.Variable("DSN")), commits, p, stdout, redacted)
+		return prove(ctx, cmp.Or(dsn, input.Variable("DSN")), p, stdout, redacted)
 	}}
 	root.Flags().StringVar(&dsn, "dsn", "", "`URL` of a database. It must lead directly to the server, over TCP. The "+
 		"program creates the schema "+schema+" there and drops it at the end. Default: the environment variable DSN, or a "+
 		"server that the program starts.")
-	root.Flags().StringSliceVar(&commits, "release", commits, "The `commits` of earlier releases, separated by commas.")
 	root.Flags().IntVar(&p.transactions, "transactions", 10000, "How many transactions commit in each way, at least.")
 	root.Flags().IntVar(&p.handovers, "handovers", 50, "How often the leader loses its session in each way.")
 	root.Flags().DurationVar(&p.interval, "interval", 250*time.Millisecond, "Time between two checks of a replica.")
@@ -69,22 +67,20 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 }
 
 // prove tries all ways, prints the table and returns the verdict.
-func prove(ctx context.Context, dsn string, commits []string, p plan, stdout, progress io.Writer) error {
+func prove(ctx context.Context, dsn string, p plan, stdout, progress io.Writer) error {
 	folder, err := os.MkdirTemp("", "leader-proof-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	all, notes := ways(), ""
-	for _, commit := range commits {
-		switch mixed, err := buildRelease(ctx, commit, folder); {
-		case errors.Is(err, build.ErrNoCommit):
-			notes += fmt.Sprintf("\nThe row with commit %s is left out: %v.\n", commit, build.ErrNoCommit)
-		case err != nil:
-			return err
-		default:
-			all = append(all, mixed)
-		}
+	switch mixed, err := buildBaseline(ctx, folder); {
+	case errors.Is(err, build.ErrNoCommit):
+		notes = fmt.Sprintf("\nThe row with commit %s is left out: %v.\n", build.Baseline, build.ErrNoCommit)
+	case err != nil:
+		return err
+	default:
+		all = append(all, mixed)
 	}
 	results, err := compare(ctx, dsn, all, p, progress)
 	if err != nil {

@@ -15,8 +15,9 @@ func TestMain(m *testing.M) { pgtest.Main(m) }
 func TestProofComparesAllWaysAndLeavesNothingBehind(t *testing.T) {
 	db := pgtest.Database(t)
 	t.Setenv("DSN", db.DSN)
+	t.Setenv("GIT_DIR", t.TempDir()) // as in a source archive
 	var stdout bytes.Buffer
-	args := []string{"--transactions=200", "--handovers=2", "--interval=100ms", "--release=absent"}
+	args := []string{"--transactions=200", "--handovers=2", "--interval=100ms"}
 	if code := run(t.Context(), args, &stdout, t.Output()); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
@@ -25,8 +26,8 @@ func TestProofComparesAllWaysAndLeavesNothingBehind(t *testing.T) {
 			t.Errorf("no line for %s in\n%s", w.name, &stdout)
 		}
 	}
-	if got := stdout.String(); !strings.Contains(got, "commit absent is left out") || strings.Contains(got, "in turns") {
-		t.Errorf("want a note instead of a line for the release in\n%s", got)
+	if got := stdout.String(); !strings.Contains(got, " is left out") || strings.Contains(got, "in turns") {
+		t.Errorf("want a note instead of a line for the baseline in\n%s", got)
 	}
 	var left int
 	err := db.Connect(t).QueryRow(t.Context(), "SELECT count(*) FROM pg_namespace WHERE nspname = $1", schema).Scan(&left)

@@ -32,7 +32,7 @@ func TestLongGuardLetsNoLateTransactionCommit(t *testing.T) {
 // The guard also holds between a replica of this checkout and one of the baseline. A handover ends only when the other
 // replica has committed, so each one takes over from the other at least twice. A shallow clone lacks the baseline.
 func TestLongGuardHoldsInTurnsWithTheBaseline(t *testing.T) {
-	mixed, err := buildRelease(t.Context(), build.Baseline, t.TempDir())
+	mixed, err := buildBaseline(t.Context(), t.TempDir())
 	if errors.Is(err, build.ErrNoCommit) {
 		t.Skip(err)
 	}

@@ -1,5 +1,5 @@
-// Command replica is a replica that the command proof builds in the source tree of an earlier release. So it uses only
-// what that release exports.
+// Command replica is a replica that the command proof builds in the source tree of the baseline. So it uses only what
+// that commit exports.
 //
 // Its standard input has its settings as JSON. At the start of each term, it prints a line and reads the number of the
 // term. It runs until its input ends.

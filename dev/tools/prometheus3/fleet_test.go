@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,16 +20,26 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 )
 
-// BenchmarkFleet reports what one refresh of the fleet's first screen costs for 200 deployments, beside that of a
-// release. The samples lie in memory, so the time leaves out their decoding.
+// baseline returns build.Baseline. This module does not require the main one, so it reads the source.
+func baseline(tb testing.TB) string {
+	source, err := os.ReadFile("../../../internal/testing/build/build.go")
+	found := regexp.MustCompile(`const Baseline = "(.+)"`).FindSubmatch(source)
+	if found == nil {
+		tb.Fatalf("no baseline: %v", err)
+	}
+	return string(found[1])
+}
+
+// BenchmarkFleet reports what one refresh of the fleet's first screen costs for 200 deployments, beside that of the
+// baseline. The samples lie in memory, so the time leaves out their decoding.
 func BenchmarkFleet(b *testing.B) {
 	today, err := os.ReadFile("../../../dashboards/fleet.json")
 	if err != nil {
 		b.Fatal(err)
 	}
-	released, err := exec.CommandContext(b.Context(), "git", "show", baseline+":dashboards/fleet.json").Output()
+	released, err := exec.CommandContext(b.Context(), "git", "show", baseline(b)+":dashboards/fleet.json").Output()
 	if err != nil {
-		b.Skip("the clone lacks the release: ", err)
+		b.Skip("the clone lacks the baseline: ", err)
 	}
 	data := newFleet(b, 200)
 	engine := promqltest.NewTestEngineWithOpts(b, promql.EngineOpts{

@@ -21,11 +21,7 @@ import (
 
 const shippedRules = "../../../deploy/prometheus/background-leader.rules.yaml"
 
-// The commit build.Baseline, and its rules. This module does not require the main one.
-const (
-	baseline      = "6f85ca78"
-	releasedRules = "../../compat/testdata/baseline/rules.yaml"
-)
+const releasedRules = "../../compat/testdata/baseline/rules.yaml"
 
 // server has the storage, the query engine and the rules of one test case.
 type server struct {

@@ -1,4 +1,4 @@
-// Package build compiles the programs of the checkout and of earlier commits, for tests and benchmarks. It uses the
+// Package build compiles the programs of the checkout and of the baseline, for tests and benchmarks. It uses the
 // flags of make, whatever the environment says, so that all callers share what Go has compiled.
 package build
 
@@ -17,7 +17,7 @@ import (
 // checkout during a rolling upgrade.
 const Baseline = "6f85ca78"
 
-// ErrNoCommit means that the checkout lacks the commit of a release.
+// ErrNoCommit means that the checkout lacks the baseline.
 var ErrNoCommit = errors.New("git does not find that commit here, as in a shallow clone or a source archive")
 
 // Root returns the folder of the main module. The working directory must be in that module or in dev.
@@ -55,13 +55,13 @@ func Commands(ctx context.Context, folder string) error {
 		[]string{"cp", cache + "/leader-exporter", cache + "/plexsphere-demo", folder})
 }
 
-// Release unpacks the commit into the folder, and builds the target there as the program. The target is a package of
-// that commit, or a Go file that the caller has put into the folder.
-func Release(ctx context.Context, commit, folder, target, program string) error {
+// WithBaseline unpacks the baseline into the folder, and builds the target there as the program. The target is a
+// package of that commit, or a Go file that the caller has put into the folder.
+func WithBaseline(ctx context.Context, folder, target, program string) error {
 	out, err := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel", "--verify", "--end-of-options",
-		commit+"^{commit}").Output()
+		Baseline+"^{commit}").Output()
 	if err != nil {
-		return fmt.Errorf("build: %s: %w", commit, ErrNoCommit)
+		return fmt.Errorf("build: %s: %w", Baseline, ErrNoCommit)
 	}
 	root, hash, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	archive := filepath.Join(folder, "source.tar")

@@ -17,22 +17,18 @@ import (
 //go:embed replica/main.go
 var replicaSource []byte
 
-// buildRelease builds a replica of the commit in a new folder below parent. It returns the way in which that replica
-// is in one election with one of the checkout.
-func buildRelease(ctx context.Context, commit, parent string) (way, error) {
-	folder, err := os.MkdirTemp(parent, "")
-	if err != nil {
-		return way{}, err
-	}
+// buildBaseline builds a replica of the baseline in the folder. It returns the way in which that replica is in one
+// election with one of the checkout.
+func buildBaseline(ctx context.Context, folder string) (way, error) {
 	program := filepath.Join(folder, "proof-replica")
 	if err := os.WriteFile(program+".go", replicaSource, 0o600); err != nil {
 		return way{}, err
 	}
-	if err := build.Release(ctx, commit, folder, program+".go", program); err != nil {
+	if err := build.WithBaseline(ctx, folder, program+".go", program); err != nil {
 		return way{}, err
 	}
 	return way{
-		name: "`leader.BeginFunc`, in turns with commit " + commit, isGuarded: true,
+		name: "`leader.BeginFunc`, in turns with commit " + build.Baseline, isGuarded: true,
 		campaign: func(ctx context.Context, r *replica) error { return elect(ctx, r, guarded) },
 		rival:    func(ctx context.Context, r *replica) error { return runProcess(ctx, r, program) },
 	}, nil
@@ -65,5 +61,5 @@ func runProcess(ctx context.Context, r *replica, program string) error {
 	if _ = cmd.Wait(); ctx.Err() != nil {
 		return nil //nolint:nilerr // the trial is over
 	}
-	return fmt.Errorf("the replica of the release ended early: %v\n%s", cmd.ProcessState, &stderr)
+	return fmt.Errorf("the replica of the baseline ended early: %v\n%s", cmd.ProcessState, &stderr)
 }
