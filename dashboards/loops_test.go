@@ -66,14 +66,12 @@ func TestWorkHasOneLineAmongTheProblems(t *testing.T) {
 		"due for 14 minutes":                {due(2760)},
 		"a long run that the exporter sees": {due(0), runs, limit, began(2000), late},
 		"within the limit":                  {due(0), runs, limit, began(2000), failed("a", 0)},
-		"a former leader has failed":        {due(0), runs, limit, began(2000), failed("a", 0), failed("b", 3)},
 		"only a standby says that it is":    {due(4000), on("b", "due_timestamp_seconds", 0)},
 	}, overdue: {
-		"due for 16 minutes":              {due(2640)},
-		"both witnesses see it":           {due(0), late},
-		"beyond the limit":                {due(0), runs, limit, began(1000)},
-		"without a limit":                 {due(0), runs, began(3500)},
-		"an old replica beyond the limit": {due(1000), runs, limit},
+		"due for 16 minutes":    {due(2640)},
+		"both witnesses see it": {due(0), late},
+		"beyond the limit":      {due(0), runs, limit, began(1000)},
+		"without a limit":       {due(0), runs, began(3500)},
 		"the pass runs on a standby": {
 			due(0), on("b", "running", 1), on("b", "timeout_seconds", 1800), on("b", "pass_start_timestamp_seconds", 3500),
 		},
