@@ -64,7 +64,7 @@ func TestTextsArriveThroughTwoOutages(t *testing.T) {
 	}
 }
 
-// The examples of releases 7 to 13 had this text, which doctor warns of.
+// A resolved notice has no text with this template, so doctor warns of it.
 func TestTextOfOnlyFiringAlertsResolvesNoIncident(t *testing.T) {
 	t.Parallel()
 	p := startPaging(t, channel{"pagerduty", "url", pagerDuty, map[string]any{

@@ -45,7 +45,7 @@ func TestGrafanaSetsDoNotReplaceEachOther(t *testing.T) {
 		for _, rule := range group.Rules {
 			keys = append(keys, rule.UID)
 			if len(rule.UID) > 40 || name == "" && rule.UID != rule.Title {
-				t.Errorf("set %q: the UID %s is too long, or not that of earlier releases", name, rule.UID)
+				t.Errorf("set %q: the UID %s is too long, or not the name of the alert", name, rule.UID)
 			}
 		}
 		for _, key := range keys {

@@ -23,7 +23,6 @@ type job struct {
 	unstored              bool // so has each leader before it, and there is no row
 	unreadable            bool // the standby cannot read the table
 	withdrawn             int  // when the standby stops
-	forgets               bool // as in d6e2bae, a new leader counts failures from 0
 	noAttempts            bool // there is no such table
 }
 
@@ -95,9 +94,6 @@ func (j job) exportReplica(r replica, s jobState, now int, export exportFunc) {
 		}
 	}
 	due, failures := s.due, s.failures
-	if j.forgets {
-		failures = s.failed
-	}
 	if j.paused.has(now) {
 		due, failures = max(due, j.paused[1]), 0
 	}

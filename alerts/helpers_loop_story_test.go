@@ -19,7 +19,7 @@ func (s span) has(minute int) bool { return s[0] <= minute && minute < s[1] }
 // process is a replica with one loop.
 type process struct {
 	lives, leads span
-	removed      bool // its release does not have the loop
+	removed      bool // its code does not have the loop
 }
 
 // leaders returns processes that lead one after another, between these times.

@@ -18,12 +18,12 @@ const (
 	forever       = 1 << 30
 )
 
-// release says which metrics a program has.
-type release int
+// exposure says which metrics of a program Prometheus has.
+type exposure int
 
 const (
-	current   release = iota
-	gaugeOnly         // replicas that export only the gauge
+	current   exposure = iota
+	gaugeOnly          // replicas that export only the gauge
 	unscraped
 )
 
@@ -43,8 +43,8 @@ func (r replica) leads(now int) bool {
 // Prometheus scrapes them. The tests in dev/e2e/scenarios run the real programs, but cannot wait for minutes.
 type world struct {
 	replicas           []replica
-	replicasAre        release
-	exporterIs         release
+	replicasAre        exposure
+	exporterIs         exposure
 	exporterLives      span       // zero means always
 	exporters          []exporter // these watch several databases
 	databaseDown       span

@@ -48,11 +48,6 @@ func witnessStories() []jobStory {
 			job{every: daily, takes: 9 * minute, fails: always, rollouts: rollouts},
 			failingLate, failingLate, failingLate,
 		},
-		{
-			"failing on earlier replicas",
-			job{every: daily, fails: always, rollouts: rollouts, forgets: true},
-			failing, failing, failing,
-		},
 		{"hanging", job{every: often, takes: forever}, stalled, ticket{"Overdue", 36, 0}, stalled},
 		{"crashing", job{every: daily, crashes: true}, failing, failing, failing},
 		{"paused", job{every: daily, fails: always, paused: span{10 * minute, forever}}, none, none, none},

@@ -284,7 +284,7 @@ components:
           description: |
             Up to ten periods in which the holder is not known to have led, and up to ten between this term and the
             next, oldest first. The first term of a lock also has the gap before it. In the rest of the term, the holder
-            led. Omitted if an earlier release recorded the term.
+            led. Omitted if the history file has no gaps field for the term.
           type: array
           items: {$ref: "#/components/schemas/Gap"}
     Gap:

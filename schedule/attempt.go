@@ -127,8 +127,8 @@ func (s storedAttempt) interpret(r row, seenToEnd attemptID) attempt {
 		a.failures = s.failures
 	}
 
-	// An attempt for another due time was not interrupted, whatever it says. The run has succeeded, perhaps on a replica
-	// of an earlier release, or an operator has skipped it.
+	// An attempt for another due time was not interrupted, whatever it says. The run has succeeded, perhaps without a
+	// record, or an operator has skipped it.
 	if s.due.Time.Equal(r.due) {
 		a.interruptions = s.interruptions
 		a.isInterrupted = s.hasNoEnd && !a.id.is(seenToEnd)

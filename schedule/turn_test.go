@@ -9,7 +9,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
 )
 
-// S14: Interrupted jobs take turns. An attempt whose due time has run since, as on an earlier release, is forgotten.
+// S14: Interrupted jobs take turns. An attempt whose due time has run since without a record is forgotten.
 func TestInterruptedJobsRunOneAtATime(t *testing.T) {
 	t.Parallel()
 	db := database(t)

@@ -15,7 +15,7 @@ import (
 )
 
 func TestExampleOfEachCommandWorks(t *testing.T) {
-	db, execute := releasedJobs(t)
+	db, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL)
 	lockAs(t, db, "api-1", "SELECT pg_advisory_lock(42)")
 

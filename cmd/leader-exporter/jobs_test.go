@@ -13,8 +13,8 @@ import (
 	"github.com/plexsphere/leader-exporter/schedule"
 )
 
-// releasedJobs returns a database with the stored table of a release, and makes it that of the commands.
-func releasedJobs(t *testing.T) (db *pgtest.DB, execute func(sql string)) {
+// storedJobs returns a database with the sample of the table of due times, and makes it that of the commands.
+func storedJobs(t *testing.T) (db *pgtest.DB, execute func(sql string)) {
 	t.Helper()
 	db = pgtest.Database(t)
 	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
@@ -43,7 +43,7 @@ func wantJobs(t *testing.T, wantCode int, pattern string, args ...string) (stdou
 }
 
 func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
-	db, execute := releasedJobs(t)
+	db, execute := storedJobs(t)
 	role := db.Name + "_service"
 	execute("CREATE ROLE " + role + " LOGIN")
 	t.Cleanup(func() { _ = db.Server.Exec(context.Background(), db.Name, "DROP OWNED BY "+role+"; DROP ROLE "+role) })
@@ -74,7 +74,7 @@ func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
 }
 
 func TestJobsChangesAJobWithAnotherDateStyle(t *testing.T) {
-	db, execute := releasedJobs(t)
+	db, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL + "; ALTER DATABASE " + db.Name + " SET DateStyle = German")
 
 	for _, verb := range []string{"pause", "resume", "skip", "run", "remove"} {
@@ -83,7 +83,7 @@ func TestJobsChangesAJobWithAnotherDateStyle(t *testing.T) {
 }
 
 func TestJobsNamesTheRepairOfEachMistake(t *testing.T) {
-	db, execute := releasedJobs(t)
+	db, execute := storedJobs(t)
 	two := "--config.file=" + string(newTestFile(t,
 		"targets: [{name: one, dsn: '"+db.Server.DSN("postgres")+"'}, {name: two, dsn: '"+db.DSN+"'}]"))
 	for pattern, args := range map[string][]string{
@@ -114,7 +114,7 @@ func TestJobsNamesTheRepairOfEachMistake(t *testing.T) {
 }
 
 func TestJobsPrefersTheConfiguredElection(t *testing.T) {
-	_, execute := releasedJobs(t)
+	_, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL + `; UPDATE plexsphere_schedule SET name = '@nightly' WHERE name = 'leap-day'`)
 	wantJobs(t, exitOK, `^job @nightly is paused .* \(election background-leader\)\n$`, "pause", "@nightly")
 	t.Setenv("LEADER_EXPORTER_ELECTION", "billing")
@@ -130,7 +130,7 @@ func TestJobsPrefersTheConfiguredElection(t *testing.T) {
 }
 
 func TestJobsFallsBackFromALockWithoutJobsToTheElectionOfItsName(t *testing.T) {
-	_, execute := releasedJobs(t)
+	_, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL)
 	file := "--config.file=" + string(newTestFile(t,
 		`targets: [{name: a, dsn: "${LEADER_EXPORTER_DSN}", locks: [{name: billing, key: "42"}]}]`))
@@ -144,7 +144,7 @@ func TestJobsFallsBackFromALockWithoutJobsToTheElectionOfItsName(t *testing.T) {
 }
 
 func TestJobsPrintsNamesAndErrorsAsText(t *testing.T) {
-	_, execute := releasedJobs(t)
+	_, execute := storedJobs(t)
 	execute(strings.ReplaceAll(schedule.AttemptsSQL+`; TRUNCATE plexsphere_schedule;
 		INSERT INTO plexsphere_schedule VALUES (TEXT_, TEXT_, TEXT_, TEXT_, now());
 		INSERT INTO plexsphere_schedule_attempts (election, name, due, began, ended, replica, failures, error, error_at)
@@ -184,7 +184,7 @@ func TestJobsHasItsCommandsInTheManualPage(t *testing.T) {
 }
 
 func TestJobsCommandsOfTheDocumentationWork(t *testing.T) {
-	_, execute := releasedJobs(t)
+	_, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL)
 	commands := regexp.MustCompile("(?m)(?:^|`)leader-exporter jobs((?: [^ `\n]+)*)")
 	for _, page := range []string{

@@ -44,8 +44,8 @@ func killAtFile(t *testing.T, path, suffix string) {
 // A kill counts if the exporter had begun the conversion, and had not finished it.
 func TestLoadConversionSurvivesKills(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_DSN", pgtest.Database(t).DSN)
-	const release = "880da74"
-	original := contentOf(t, histories+release+"/history")
+	const folder = "880da74"
+	original := contentOf(t, histories+folder+"/history")
 	left := make(map[string]int)
 	for kills, try := 0, 0; kills < 50; try++ {
 		if try == 2000 {
@@ -58,11 +58,11 @@ func TestLoadConversionSurvivesKills(t *testing.T) {
 			left[strings.ReplaceAll(fmt.Sprint(files), path, "")]++
 			kills++
 		}
-		requireTermsOf(t, release, "--history.path="+path)
+		requireTermsOf(t, folder, "--history.path="+path)
 		t.Run("restart", func(t *testing.T) {
-			requireTermsOf(t, release, "--url="+startExporter(t, "--history.path="+path, "--history.retention=200y").url)
+			requireTermsOf(t, folder, "--url="+startExporter(t, "--history.path="+path, "--history.retention=200y").url)
 		})
-		requireTermsOf(t, release, "--history.path="+path)
+		requireTermsOf(t, folder, "--history.path="+path)
 		files, _ := filepath.Glob(path + ".*")
 		if len(files) != 2 || contentOf(t, path+".bbolt") != original || contentOf(t, path) == original {
 			t.Fatalf("the conversion did not finish, or did not keep the original: %q", files)

@@ -25,7 +25,7 @@ func TestManualShowsOnlyCompiledGo(t *testing.T) {
 	}
 }
 
-// goSources returns the content of each Go file of the project, without the copies of earlier releases.
+// goSources returns the content of each Go file of the project, without the copies in testdata.
 func goSources(t *testing.T) (sources []string) {
 	t.Helper()
 	files := os.DirFS(manual.Root(t))

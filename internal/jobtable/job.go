@@ -1,7 +1,7 @@
 // Package jobtable reads the two tables of scheduled jobs, and says what state each job is in.
 //
-// The first table has the due times. The second has the last attempt and the pause of each job. It is missing if only
-// earlier releases have run, or if the replicas' role may not create it.
+// The first table has the due times. The second has the last attempt and the pause of each job. It is missing until a
+// leader creates it, which the replicas' role may not be allowed to do.
 //
 // [Find] looks for the tables, and [Tables.Read] reads them. state.go decides the state of each job.
 package jobtable
@@ -33,7 +33,7 @@ type Job struct {
 	Missed      int64
 	PausedUntil time.Time // It is zero unless the job is paused now.
 
-	// The other fields come from the table of attempts, in which a replica of an earlier release records no runs.
+	// The other fields come from the table of attempts.
 	IsRunning bool
 	MayHang   bool // The run has lasted far beyond the following due time.
 	Began     time.Time
@@ -72,7 +72,7 @@ func (a attempt) isOpen() bool {
 // complete adds to the job what its last attempt says, and decides its state.
 //
 // An attempt counts only until its due time has succeeded or was skipped. So it does not matter if a crash has lost the
-// record of the success, or if a replica of an earlier release has done the run.
+// record of the success, or if the leader could not record the run.
 func (j *Job) complete(a attempt, now time.Time) {
 	j.Began = a.began
 	j.Replica = a.replica

@@ -20,7 +20,7 @@ func (t Tables) WhyNoAttempts(jobs []Job) error {
 }
 
 // isUnrecorded reports whether a job has succeeded after the last recorded attempt of any. The leader then cannot write
-// the second table, or is of an earlier release.
+// the second table.
 func isUnrecorded(jobs []Job) bool {
 	var lastDue, lastAttempt time.Time
 	for _, j := range jobs {

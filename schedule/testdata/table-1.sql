@@ -1,4 +1,4 @@
--- The first format of the table. Every later release must open it.
+-- The first format of the table. It must always open.
 CREATE TABLE IF NOT EXISTS plexsphere_schedule (
 	election     text NOT NULL, -- the key of its lock
 	name         text NOT NULL,

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// The files of an earlier release.
+// The files of a chart whose volume may hold a user's history.
 const (
 	earlier      = "testdata/1969adb/"
 	earlierChart = earlier + "leader-exporter-0.1.0.tgz"

@@ -24,7 +24,7 @@ func (c cluster) testNamespaces(t *testing.T) {
 	}
 	rules := find[*monitoring.PrometheusRule](t, c.get(t, "prometheusrules")).Spec // those of staging
 
-	// The values and the PodMonitor of the earlier release, with the exporter in a namespace of its own.
+	// The values and the PodMonitor of the fixture, with the exporter in a namespace of its own.
 	jobs = append(jobs, c.in(t, "shop").replicaJobs(t, earlier+podMonitor, dsn)...)
 	c = c.in(t, "monitoring")
 	c.install(t, chart, "--values="+earlier+"examples/prometheus-operator.yaml", "--set=history.size=1Gi")

@@ -69,7 +69,7 @@ func (l *lockTimeline) slack() time.Duration {
 }
 
 // hasRecordedGaps reports whether the term's Gaps tell when its holder did not lead, even if there are none. It is
-// false if an older exporter recorded the term.
+// false if the term comes from a line of the history without gaps.
 func hasRecordedGaps(term *exporter.Term) bool { return term.Gaps != nil }
 
 // until returns up to when a term says what happened.

@@ -1,4 +1,4 @@
--- Extends the tables of the first release by what schema.sql has. All rows stay, and older replicas keep working.
+-- Extends the tables of format 1 by what schema.sql has. All rows stay.
 CREATE SEQUENCE ids;
 CREATE DOMAIN row_id AS bigint DEFAULT nextval('ids');
 DO $$

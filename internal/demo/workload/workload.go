@@ -21,8 +21,8 @@ var migration string
 // two-int4 key.
 const migrationLock = 1886156915
 
-// Create creates the tables, or migrates those of an earlier release. If they are up to date, it takes no lock on them,
-// so it never blocks the loops of other replicas.
+// Create creates the tables, or migrates those of format 1. If they are up to date, it takes no lock on them, so it
+// never blocks the loops of other replicas.
 func Create(ctx context.Context, pool *pgxpool.Pool) error {
 	err := pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", int64(migrationLock)); err != nil {

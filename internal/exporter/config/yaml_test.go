@@ -96,7 +96,7 @@ func TestLargeFileIsRefusedForItsStartOnlyIfThatIsNoConfiguration(t *testing.T) 
 	// The end is no YAML, so an error that names the entries has not read it.
 	for _, log := range []string{lines("INFO: request %d"), lines("request %d: served"), lines("- served %d")} {
 		_, err := config.Load(userinput.File(t, log+"}"))
-	if err == nil || !strings.Contains(err.Error(), "more than 100 entries") {
+		if err == nil || !strings.Contains(err.Error(), "more than 100 entries") {
 			t.Errorf("%.30q: %.200v; want the limit of entries", log, err)
 		}
 	}

@@ -115,8 +115,8 @@ func TestPlainTableCountsNoOutageAtTheEndOfATerm(t *testing.T) {
 		"an outage after it":            {25, gap(40, 90, history.Unknown), "40s", 0},
 		"slow polls":                    {25, &[]history.Gap{}, "40s", 0},
 		"an unverified holder":          {1, gap(0, 40, history.Unverified), "40s", 0},
-		"an old release":                {39, nil, "40s", 0},
-		"an old release with an outage": {13, nil, "13s", 1},
+		"no gaps stored":                {39, nil, "40s", 0},
+		"no gaps stored, and an outage": {13, nil, "13s", 1},
 	} {
 		term := status.Term{Start: at(0), LastSeen: at(tc.lastSeen), End: new(at(40)), Gaps: tc.gaps}
 		var out strings.Builder

@@ -15,8 +15,8 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// The first release stored the history in a bbolt database. Its bucket "terms" has the ID of each term as a key, and
-// the rest as a JSON value. The bucket's sequence is the number of terms.
+// Format 1 of the history is a bbolt database. Its bucket "terms" has the ID of each term as a key, and the rest as a
+// JSON value. The bucket's sequence is the number of terms.
 
 var errDamagedBolt = errors.New("the bbolt database is damaged")
 

@@ -74,7 +74,7 @@ func TestConversionKeepsEveryDetailAndEveryOriginal(t *testing.T) {
 	same(t, "terms", converted, inFile(t, boltFile))
 	for i, want := range inFile(t, linesFile) {
 		got := converted[i]
-		hasHost := strings.Contains(want.Holder.ApplicationName, "/") // the first release called that foreign
+		hasHost := strings.Contains(want.Holder.ApplicationName, "/") // format 1 marks that as foreign
 		same(t, "details that the API omits", []any{got.Key, got.Server, got.Holder.Foreign},
 			[]any{want.Key, want.Server, want.Holder.Foreign || hasHost})
 	}

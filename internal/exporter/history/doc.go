@@ -9,7 +9,7 @@
 // Only one exporter at a time can write to a file. It locks another file next to it, whose name ends in .lock. You can
 // read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
 //
-// The file can also be a bbolt database of the first release. The exporter keeps a copy before it replaces that.
+// The file can also be a bbolt database, which is format 1. The exporter keeps a copy before it replaces that.
 // If the conversion is interrupted, the file stays as it was.
 //
 // # Gaps

@@ -115,14 +115,14 @@ func TestGapsStayInOrderIfTheClockIsSetBack(t *testing.T) {
 func TestLineWithAnInvalidGapIsDamage(t *testing.T) {
 	const line = `{"target":"t","datname":"d","lock":"l",` +
 		`"start":"2000-01-02T00:00:00Z","last_seen":"2000-01-02T00:01:00Z",` +
-		`"gaps":[{"start":"2000-01-02T00:00:05Z","end":"2000-01-02T00:00:0%dZ","cause":"of a later release"}]}` + "\n"
+		`"gaps":[{"start":"2000-01-02T00:00:05Z","end":"2000-01-02T00:00:0%dZ","cause":"not yet invented"}]}` + "\n"
 	path := filepath.Join(t.TempDir(), "history")
 	write(t, path, fmt.Appendf(fmt.Appendf(nil, line, 9), line, 1))
 	s, err := history.Read(path)
 	if err == nil || !strings.Contains(err.Error(), "line 2") {
 		t.Errorf("got %v, want an error about line 2", err)
 	}
-	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "of a later release 5-9")
+	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "not yet invented 5-9")
 }
 
 func TestGapThatALeaderEndsIsSavedAtOnce(t *testing.T) {
@@ -138,7 +138,7 @@ func TestGapThatALeaderEndsIsSavedAtOnce(t *testing.T) {
 	})
 }
 
-// A first exporter of an earlier release may have saved only the start of a gap that both saw.
+// The first exporter may have saved only the start of a gap that both saw.
 func TestNewExporterAddsTheGapsThatTheFileLacks(t *testing.T) {
 	path, _ := saved(t, open(0, 1))
 	before, _ := openStore(t, path)

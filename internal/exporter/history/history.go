@@ -71,7 +71,7 @@ type Entry struct {
 }
 
 // HasRecordedGaps reports whether Gaps tells when the holder did not lead, even if it is empty. It is false if the term
-// comes from a release that recorded no gaps. [Presume] then stands in for them.
+// comes from a line without gaps. [Presume] then stands in for them.
 func (e *Entry) HasRecordedGaps() bool { return e.Gaps != nil }
 
 // noGapsYet returns the Gaps of a term for which they are recorded, but that has had none.

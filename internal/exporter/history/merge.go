@@ -61,7 +61,7 @@ func (p poll) addOwn(own []*record, newest *record) {
 			continue
 		}
 
-		// Between two terms, the file of an earlier release can lack the gap.
+		// Between two terms, a file whose lines have no gaps can lack the gap.
 		last := terms[next-1]
 		if !last.start.before(newest.start) || terms[next].start.time().Sub(new(last.entry()).Until()) > p.slack() {
 			p.continueGaps(last, &seen)

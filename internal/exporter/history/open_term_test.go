@@ -44,7 +44,7 @@ func TestOpenTermCountsUntilAnotherClusterOrKeyReplacesIt(t *testing.T) {
 		"a new clock is behind":  {a + term("b", newCluster, 5, 30), map[int]string{11: "b"}},
 		"the clock was set back": {a + term("b", first+`,"end":"`+text(31)+`"`, 20, 30), map[int]string{99: "a"}},
 		"no cluster is recorded": {a + term("b", unspecified, 20, 30), map[int]string{99: "b a"}},
-		"an earlier release":     {term("a", unspecified, 0, 10) + b, map[int]string{99: "b a"}},
+		"lines without gaps":     {term("a", unspecified, 0, 10) + b, map[int]string{99: "b a"}},
 		"a rollback":             {rolledBack + b, map[int]string{19: "a", 25: "b", 45: "c"}},
 		"a rollback of the key":  {rolledBack + term("b", newKey, 20, 30), map[int]string{19: "a", 25: "b", 45: "c"}},
 		"a split brain":          {a + term("b", otherTarget, 20, 30), map[int]string{25: "b a", 99: "b a"}},

@@ -246,7 +246,7 @@ func (p poll) seeFree(state *lockwatch.LockState) {
 	}
 }
 
-// measured returns the entry of a record, ready for more gaps. A term of an earlier release first gets the gaps with
+// measured returns the entry of a record, ready for more gaps. A term from a line without gaps first gets those with
 // which a timeline has drawn it.
 func (p poll) measured(r *record, state *lockwatch.LockState) Entry {
 	e := r.entry()

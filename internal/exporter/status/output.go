@@ -7,7 +7,7 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// This file turns the verdict into the JSON fields and the words that releases promise. Package api converts State.
+// This file turns the verdict into the JSON fields and the words that scripts rely on.
 
 // State is what the JSON of a lock calls its verdict. It says only how the lock is held.
 type State string

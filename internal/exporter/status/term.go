@@ -49,7 +49,7 @@ func (t Term) Length() (length time.Duration, isExact bool) {
 }
 
 // Judge returns the gaps of a term, and whether its holder led at any time: Led, Gap if it did not, or Unseen. A term
-// of an earlier release gets the gap with which a timeline draws it.
+// from a line without gaps gets the gap with which a timeline draws it.
 func (t Term) Judge() (Kind, []history.Gap) {
 	e := history.Entry{Gaps: deref(t.Gaps), Term: lockwatch.Term{
 		Start: t.Start, LastSeen: t.LastSeen, End: deref(t.End),

@@ -31,7 +31,7 @@ func termOf(name string, from, to int) lockwatch.Term {
 	return term
 }
 
-// past returns a snapshot after these terms, which have no gaps, as those of an earlier release. Without a verdict, the
+// past returns a snapshot after these terms, which come from lines without gaps. Without a verdict, the
 // target is down. If nobody leads, the watcher has seen that for so many seconds.
 func past(verdict lockwatch.Verdict, seconds int, terms ...lockwatch.Term) lockwatch.Snapshot {
 	s := free()
