@@ -65,7 +65,7 @@ linters:
           # Except for packages that only tests use, and the benchmarks.
           files:
             ["!$test", "!**/leadertest/*.go", "!**/pgtest/*.go", "!**/golden/*.go", "!**/demotest/*.go",
-             "!**/rig/*.go", "!**/manual/*.go", "!**/testapp/*.go", "!**/bench/*.go"]
+             "!**/rig/*.go", "!**/manual/*.go", "!**/testapp/*.go", "!**/userinput/*.go", "!**/bench/*.go"]
           deny:
             - pkg: testing$
               desc: production code has no test hooks
