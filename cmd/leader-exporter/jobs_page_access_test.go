@@ -89,10 +89,9 @@ func TestKeyJobsSelectsWhereToLook(t *testing.T) {
 	file := newTestFile(t, fmt.Sprintf(target, db.DSN, "{schema: ohter}"))
 	e := startExporter(t, "--config.file="+string(file), "--web.enable-lifecycle")
 	e.awaitJobsProblem(t, "no table plexsphere_schedule where the key jobs says")
-	change := func(dsn, jobs string) string {
+	change := func(dsn, jobs string) {
 		file.write(t, fmt.Sprintf(target, dsn, jobs))
-		_, body := e.reload(t)
-		return body
+		e.reload(t)
 	}
 	change(empty.DSN, "{database: "+db.Name+", schema: other}")
 	e.awaitShownJobs(t, "", "a background-leader backup ok")
@@ -107,9 +106,8 @@ func TestKeyJobsSelectsWhereToLook(t *testing.T) {
 		e.requirePageWithout(t, "Jobs:")
 		e.requirePageWithout(t, "scheduled jobs")
 	}
-	if got := change(db.DSN, "app"); !strings.Contains(got, "targets[0].jobs: want none, or a mapping") {
-		t.Errorf("a name in place of a mapping: %s", got)
-	}
+	change(db.DSN, "app")
+	e.awaitLog(t, "targets[0].jobs: want none, or a mapping")
 }
 
 // With the default interval, requests share one reading.
@@ -117,7 +115,8 @@ func TestPageStaysShortWithManyJobs(t *testing.T) {
 	server := pgtest.Cluster(t, pgserver.Options{Settings: pgtest.LogStatements()})
 	execIn(t, &pgtest.DB{Name: "postgres", Server: server}, shownJobsSQL+`;
 		INSERT INTO plexsphere_schedule (election, name, spec, zone, next_due)
-		SELECT '1886156915/1', '<u>' || n, '@daily', 'UTC', '2200-01-01Z' FROM generate_series(1, 1000) AS n`)
+		SELECT '1886156915/1', '<u>' || n, '@daily', 'UTC', now() + interval '1 day'
+		FROM generate_series(1, 1000) AS n`)
 	t.Setenv("LEADER_EXPORTER_DSN", server.DSN("postgres"))
 	e := startExporter(t, "--poll.interval=1s")
 	e.awaitBody(t, "/", "Jobs: 1 failing, 1 paused, 1001 ok")

@@ -108,10 +108,11 @@ func TestReloadKeepsCountersAndTheLastValidConfiguration(t *testing.T) {
 	e.awaitMetrics(t, []string{`leader_lock_terms_total{.*target="a"} 3\n`, `leader_lock_up{target="b"} 1`})
 
 	file.write(t, "targets:\n  - name: a\n    dsm: S3CRET\n")
-	status, body := e.reload(t)
-	if status != http.StatusInternalServerError ||
-		!strings.Contains(body, string(file)+":3: targets[0].dsm: unknown key") || strings.Contains(body, "S3CRET") {
+	if status, body := e.reload(t); status != http.StatusInternalServerError || strings.Contains(body, "dsm") {
 		t.Errorf("reload of a broken file: %d %s", status, body)
+	}
+	if log := e.awaitLog(t, string(file)+":3: targets[0].dsm: unknown key"); strings.Contains(log, "S3CRET") {
+		t.Errorf("the log has the value:\n%s", log)
 	}
 	e.awaitMetrics(t, []string{
 		`leader_exporter_config_last_reload_successful 0`, `leader_lock_terms_total{.*target="a"} 3\n`,

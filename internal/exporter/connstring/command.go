@@ -48,6 +48,8 @@ func commandFromEnvironment() string {
 // Connector returns a function that reads the source for each connection. The function remembers the password of the
 // command for 5 minutes, or until the server refuses it. The command is killed when ctx ends. Only one goroutine at a
 // time may call the function, but others may use its connections meanwhile.
+//
+// Its errors can contain the command's standard error, so only the user who runs the program may see them.
 func (s Source) Connector(ctx context.Context) func() (*pgx.ConnConfig, error) {
 	if s.PasswordCommand.Args == nil {
 		return s.ConnConfig
@@ -121,7 +123,7 @@ func (c Command) run(ctx context.Context) (password string, err error) {
 		err = fmt.Errorf("%s: %w", c.Origin, err)
 		const most = 500
 		if reason := strings.Join(strings.Fields(stderr.String()), " "); reason != "" {
-			err = fmt.Errorf("%w: %s", err, reason[max(0, len(reason)-most):])
+			err = &commandError{cause: err, stderr: reason[max(0, len(reason)-most):]}
 		}
 		return "", err
 	}

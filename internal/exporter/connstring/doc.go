@@ -16,8 +16,8 @@
 //
 // # Password commands
 //
-// A command is killed after 30 seconds, and a failed one runs again after 10 seconds. Errors show its stderr, but never
-// its stdout, which holds the token. Its time counts toward the poll timeout, so a slow command makes check and jobs
-// fail. While a connection is open, a poll waits for at most half that timeout, and polling then continues beside the
-// command.
+// A command is killed after 30 seconds, and a failed one runs again after 10 seconds. Its stdout holds the token, and
+// never shows. Its stderr goes only to the log or the terminal. Its time counts toward the poll timeout, so a slow
+// command makes check and jobs fail. While a connection is open, a poll waits for at most half that timeout, and
+// polling then continues beside the command.
 package connstring

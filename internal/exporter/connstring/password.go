@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,7 +28,7 @@ func (s Source) applyPassword(p *parsed) error {
 			return fmt.Errorf("%s needs sh, which is missing, as in the container image: "+
 				"set password_command in a configuration file instead", commandVariable)
 		} else if err != nil {
-			return fmt.Errorf("%s: %w", s.PasswordCommand.Origin, errors.Unwrap(err)) // its name may be a secret
+			return fmt.Errorf("%s: %w", s.PasswordCommand.Origin, withoutName(err))
 		}
 		if other != "" {
 			p.warn(overrides, s.PasswordCommand.Origin)
@@ -56,6 +57,14 @@ func (s Source) applyPassword(p *parsed) error {
 	}
 
 	return nil
+}
+
+// withoutName removes the program's name from an error of [exec.LookPath], because that name may be a secret.
+func withoutName(err error) error {
+	if missing, ok := errors.AsType[*fs.PathError](err); ok {
+		return missing.Err
+	}
+	return errors.Unwrap(err)
 }
 
 // explainPassfile says why pgx has found no password in a file such as .pgpass, if the user expects one there.

@@ -20,7 +20,9 @@ func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) 
 	var polling sync.WaitGroup
 	for i, t := range all {
 		polling.Go(func() {
-			watcher := t.newWatcher(ctx, lockwatch.Config{Logger: slog.New(slog.DiscardHandler)})
+			watcher := t.newWatcher(lockwatch.Config{
+				ConnConfig: t.Source.Connector(ctx), Logger: slog.New(slog.DiscardHandler),
+			})
 			found[i] = t.statusTarget(wasHeld).LockStates(pollForVerdict(ctx, watcher))
 		})
 	}
@@ -63,7 +65,9 @@ func Watch(
 				cancel(err)
 			}
 		}
-		watcher := t.newWatcher(watching, lockwatch.Config{Logger: slog.New(slog.DiscardHandler), OnSnapshot: onSnapshot})
+		watcher := t.newWatcher(lockwatch.Config{
+			ConnConfig: t.Source.Connector(watching), Logger: slog.New(slog.DiscardHandler), OnSnapshot: onSnapshot,
+		})
 		polling.Go(func() { _ = watcher.Run(watching) }) // always nil
 	}
 	polling.Wait()

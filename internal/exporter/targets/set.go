@@ -155,20 +155,22 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
 
-	r.watcher = r.target.newWatcher(ctx, lockwatch.Config{
-		Resume: s.history.OpenTerms(r.target.Name),
+	logger := s.logger.With(slog.String("target", r.target.Name))
+	r.watcher = r.target.newWatcher(lockwatch.Config{
+		ConnConfig: r.target.Source.PublicConnector(ctx, logger),
+		Resume:     s.history.OpenTerms(r.target.Name),
 		OnSnapshot: func(snapshot lockwatch.Snapshot) {
 			s.history.Record(r.target.Name, snapshot)
 			if !r.target.Jobs.Off {
 				r.jobs.Note(snapshot)
 			}
 		},
-		Logger: s.logger,
+		Logger: logger,
 	})
 
 	r.jobs = r.target.newReader(ctx, jobs.Config{
 		Snapshot: r.watcher.Snapshot, WasHeld: r.target.statusTarget(s.history.WasHeld).WasHeld,
-		Slots: s.slots, Logger: s.logger,
+		Slots: s.slots, Logger: logger,
 	})
 
 	r.run = func() {

@@ -159,7 +159,8 @@ func (h *handler) reload(w http.ResponseWriter, r *http.Request) {
 	}
 
 	if err := h.cfg.Reload(r.Context()); err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
+		// The error quotes the file and its variables, which the client has no right to read.
+		http.Error(w, "configuration not reloaded: the exporter's log has the reason", http.StatusInternalServerError)
 		return
 	}
 
