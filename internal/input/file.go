@@ -46,7 +46,7 @@ func ReadFile(path string, limit int64) (string, error) {
 // CheckFile checks a file that a library is about to read. It leaves pipes, which can be read only once, and missing
 // files to the library. Each error is an [fs.PathError].
 func CheckFile(path string) error {
-	if !CanReread(path) {
+	if !CanCheck(path) {
 		return nil
 	}
 	content, err := read(path, MaxFile)
@@ -60,6 +60,13 @@ func CheckFile(path string) error {
 		}
 	}
 	return err
+}
+
+// CanCheck reports whether the path names an ordinary file, or a device. A library would read a device such as
+// /dev/zero until the memory is full.
+func CanCheck(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && (info.Mode().IsRegular() || info.Mode()&fs.ModeDevice != 0)
 }
 
 // CanReread reports whether the path names an ordinary file.
