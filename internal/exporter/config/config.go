@@ -164,7 +164,7 @@ func (d *decoder) target(n *yaml.Node, at string, names map[string]bool) Target 
 		"dsn": func(n *yaml.Node, at string) {
 			sources++
 			t.Source.Origin = d.location(n, at)
-			t.Source.DSN = d.required(n, at)
+			t.Source.DSN = d.nonEmpty(n, at, d.secretSetting)
 		},
 		"dsn_file": func(n *yaml.Node, at string) {
 			sources++
@@ -284,7 +284,7 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 			}
 		},
 		"databases":                  func(n *yaml.Node, at string) { l.Databases = d.settings(n, at) },
-		"expected_application_names": func(n *yaml.Node, at string) { l.ExpectedApplicationNames = d.settings(n, at) },
+		"expected_application_names": func(n *yaml.Node, at string) { l.ExpectedApplicationNames = d.patterns(n, at) },
 	})
 
 	if election != nil {
@@ -312,6 +312,18 @@ func (d *decoder) lock(n *yaml.Node, at string, names map[string]bool) lockwatch
 	}
 
 	return l
+}
+
+// patterns reads the patterns for application names, and warns of one that can never match.
+func (d *decoder) patterns(n *yaml.Node, at string) []string {
+	patterns := d.settings(n, at)
+	for _, pattern := range patterns {
+		if strings.ContainsFunc(pattern, func(r rune) bool { return r < ' ' || r > '~' }) {
+			d.warnings = append(d.warnings, fmt.Sprintf("%s: %q never matches, because PostgreSQL keeps only printable "+
+				"ASCII in an application_name: write * in place of each other character", d.location(n, at), pattern))
+		}
+	}
+	return patterns
 }
 
 // lockKey reads the key of a lock, and warns if it may be a mistake.

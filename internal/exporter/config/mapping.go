@@ -22,12 +22,15 @@ func (d *decoder) eachKey(n *yaml.Node, at string, f func(key, value *yaml.Node,
 			return
 		}
 
+		d.refuseTag(n, orFile(at))
+
 		mappings++
 		var merged []*yaml.Node
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			key := resolve(n.Content[i])
 			value := resolve(n.Content[i+1])
 			keyPath := strings.TrimPrefix(at+"."+shownKey(n, key, value), ".")
+			d.refuseTag(key, keyPath)
 
 			switch {
 			case key.Tag == "!!merge" && merged != nil: // libraries disagree on which one wins
