@@ -219,6 +219,18 @@ func describeParseError(err error, dsn string) string {
 		}
 	}
 
+	for _, key := range []struct{ phrase, text string }{
+		{"failed to parse private key", `if the key is encrypted as PKCS #8, decrypt it with "openssl pkey"`},
+		{"failed to decode sslkey", `it is no PEM file: convert it with "openssl pkey"`},
+		{"unable to find sslpassword", "the key is encrypted: set sslpassword"},
+		{"unable to decrypt key", "sslpassword is wrong"},
+		{"private key does not match public key", "the key does not belong to sslcert"},
+	} {
+		if strings.Contains(err.Error(), key.phrase) {
+			return "cannot use sslkey: " + key.text
+		}
+	}
+
 	for _, mistake := range []struct{ phrase, text string }{
 		{"could not match", "the numbers of hosts and ports differ"},
 		{"failed to configure TLS", "invalid TLS settings: check sslmode, sslrootcert, sslcert and sslkey"},
