@@ -17,6 +17,9 @@ func isFixed(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EBUSY)
 }
 
+// isFull reports whether an error means that a volume lacks the room.
+func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
+
 // appendMissing brings a file up to date without replacing it. It stops long before the file is too large to be read.
 func appendMissing(path string, entries []*record) error {
 	if info, err := os.Stat(path); err == nil && info.Size() > maxFileSize/2 {
@@ -24,7 +27,7 @@ func appendMissing(path string, entries []*record) error {
 	}
 
 	saved, err := readFile(path)
-	if err != nil {
+	if err != nil && !IsSkipped(err) {
 		return err
 	}
 	if len(saved) > maxFileTerms/2 {
@@ -60,7 +63,7 @@ func endLastLine(path string) (err error) {
 	}
 
 	last = last[bytes.LastIndexByte(last, '\n')+1:]
-	if _, err := parseLine(last); err != nil {
+	if _, err := parseLine(last); err != nil && len(last) < maxLine { // a longer one stays as a damaged line
 		return f.Truncate(size - int64(len(last)))
 	}
 

@@ -72,6 +72,51 @@ func TestWritableFileInReadOnlyFolderIsEnough(t *testing.T) {
 	}
 }
 
+// leaveNoRoomForACopy makes the next attempt to replace a file fail as on a full volume.
+func leaveNoRoomForACopy(t *testing.T, path string) {
+	t.Helper()
+	must(t, os.Symlink("/dev/full", path+".tmp"))
+}
+
+func TestTermsAreAppendedIfACopyDoesNotFit(t *testing.T) {
+	for content := range damagedFiles(t) {
+		synctest.Test(t, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), "history")
+			write(t, path, []byte(content))
+			leaveNoRoomForACopy(t, path)
+
+			s, logs := openStore(t, path)
+			synctest.Wait()
+			s.Record("eu", changed(ended(5, 6, 3)))
+			synctest.Wait()
+
+			must(t, s.Err())
+			same(t, "warnings", len(logs.With("room for a second copy")), 1)
+			want := eu(ended(5, 6, 3), ended(3, 4, 2), ended(1, 2, 1))
+			appended, _ := history.Read(path)
+			same(t, "terms", all(t, appended, history.Query{}), want)
+
+			time.Sleep(25 * time.Hour)
+			synctest.Wait()
+			same(t, "terms when there is room again", inFile(t, path), want)
+			same(t, "lines", bytes.Count(read(t, path), []byte("\n")), 3)
+		})
+	}
+}
+
+func TestNothingIsAppendedToFormat1(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := copyOfBolt(t)
+		original := read(t, path)
+		leaveNoRoomForACopy(t, path)
+
+		s, _ := openStore(t, path)
+		synctest.Wait()
+		wantError(t, s.Err(), syscall.ENOSPC.Error())
+		same(t, "unchanged", bytes.Equal(read(t, path), original), true)
+	})
+}
+
 func TestConversionWaitsForAWritableFolder(t *testing.T) {
 	original := read(t, boltFile)
 	leaveRoot(t)

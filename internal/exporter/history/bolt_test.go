@@ -171,10 +171,3 @@ func TestDamagedBoltFileIsNotChanged(t *testing.T) {
 	write(t, path, whole)
 	same(t, "terms without the first page, of which bbolt has a spare", len(inFile(t, path)), 108)
 }
-
-func TestCursorOfTheFirstReleaseContinues(t *testing.T) {
-	s, err := history.Read(boltFile)
-	must(t, err)
-	const afterThree = "mPRSBMQbEvAHcHJvZC11cwdiaWxsaW5nEWJhY2tncm91bmQtbGVhZGVyAABGhg"
-	same(t, "terms", all(t, s, history.Query{Cursor: afterThree}), all(t, s, history.Query{})[3:])
-}

@@ -8,6 +8,9 @@
 //
 // Only one exporter at a time can write to a file. It locks another file next to it, whose name ends in .lock. You can
 // read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
+// It also only appends while the volume has no room for a second copy.
+//
+// The exporter drops a damaged line. If most lines are damaged, it leaves the file alone, and saves nothing.
 //
 // The file can also be a bbolt database, which is format 1. The exporter keeps a copy before it replaces that.
 // If the conversion is interrupted, the file stays as it was.
@@ -26,7 +29,7 @@
 //
 // If a restarted exporter finds the same session, the term continues. Without pg_read_all_stats, it mistakes a new
 // session with the same process ID for the old one. After a crash, up to a minute before it is unknown, or up to an
-// hour if the folder is not writable.
+// hour if the exporter only appends.
 //
 // An exporter that starts beside an old one takes over the file when the old one has stopped, and keeps its terms and
 // gaps. It adds the terms that only it saw, and what happened after the old one's last successful poll. Earlier periods
@@ -34,7 +37,7 @@
 //
 // # Limits
 //
-// Beyond 100,000 terms, the history drops the oldest terms of the locks that have the most. In a folder that is not
-// writable, the file keeps growing, and the exporter warns about that. On Windows, the folder must be writable. For an
+// Beyond 100,000 terms, the history drops the oldest terms of the locks that have the most. If the exporter only
+// appends, the file keeps growing, and the log warns about that. On Windows, the folder must be writable. For an
 // unverified holder, last_seen lags by up to 15 seconds.
 package history

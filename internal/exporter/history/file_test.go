@@ -81,12 +81,12 @@ func TestOutdatedLinesAreRemoved(t *testing.T) {
 	})
 }
 
-// The exporter does not change a file that is damaged or belongs to another program. It keeps the terms that it can
-// read. When somebody has moved the file away, it saves all terms to a new one.
+// The exporter does not change a file that is mostly damaged or belongs to another program. It keeps the terms that
+// it can read. When somebody has moved the file away, it saves all terms to a new one.
 func TestDamagedOrForeignFileIsNotChanged(t *testing.T) {
 	_, content := saved(t, ended(1, 2, 1), ended(3, 4, 2), ended(5, 6, 3))
 	lines := bytes.SplitAfter(content, []byte("\n"))
-	bolt := append(make([]byte, 16), "\xed\xda\x0c\xed\x02\x00\x00\x00"...) // start of a file from an earlier version
+	bolt := append(make([]byte, 16), "\xed\xda\x0c\xed\x02\x00\x00\x00"...) // start of a file in format 1
 	for name, test := range map[string]struct {
 		content, problem string
 		readable         []lockwatch.Term
@@ -96,10 +96,8 @@ func TestDamagedOrForeignFileIsNotChanged(t *testing.T) {
 		"JSON of another program": {`{"key":"42","value":7}` + "\n", "line 1 is not a term", nil},
 		"JSON with a start":       {`{"target":"a","start":"2000-01-01T00:00:00Z"}` + "\n", "line 1 is not a term", nil},
 		"bbolt":                   {string(bolt) + strings.Repeat("\x00", 1<<17), "database is damaged", nil},
-		"damaged in the middle": {
-			string(lines[0]) + strings.Replace(string(lines[1]), "{", "\x00", 1) + string(lines[2]),
-			"line 2 is not a term",
-			[]lockwatch.Term{ended(5, 6, 3), ended(1, 2, 1)},
+		"a log with a term": {
+			"started\n" + string(lines[0]) + "stopped\n", "line 1 is not a term", []lockwatch.Term{ended(1, 2, 1)},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -132,6 +130,41 @@ func TestDamagedOrForeignFileIsNotChanged(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// damagedFiles returns histories of two terms, each with the line that the log must name.
+func damagedFiles(t *testing.T) map[string]string {
+	t.Helper()
+	_, content := saved(t, ended(1, 2, 1), ended(3, 4, 2))
+	first, second, _ := strings.Cut(string(content), "\n")
+	first += "\n"
+	zeros := strings.Repeat("\x00", 200_000)
+
+	return map[string]string{
+		first[9:] + first + second:                    "line 1 is",
+		first + "\x00" + second[1:] + second:          "line 2 is",
+		first + second + strings.Repeat("[", 200_000): "line 3 is",
+		first + second + zeros[:600]:                  "",
+		first + second + zeros:                        "",
+		first + second + first[:5] + zeros[:600]:      "",
+		first + zeros[:600] + second:                  "",
+	}
+}
+
+func TestDamagedLineCostsOnlyItself(t *testing.T) {
+	for content, line := range damagedFiles(t) {
+		path := filepath.Join(t.TempDir(), "history")
+		write(t, path, []byte(content))
+
+		s, logs := openStore(t, path)
+		s.Record("eu", changed(ended(5, 6, 3)))
+		must(t, s.Close())
+
+		same(t, "terms", inFile(t, path), eu(ended(5, 6, 3), ended(3, 4, 2), ended(1, 2, 1)))
+		if log := strings.Join(logs.With(""), "\n"); (log == "") != (line == "") || !strings.Contains(log, line) {
+			t.Errorf("log %q, want %q", log, line)
+		}
 	}
 }
 

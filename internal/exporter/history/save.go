@@ -141,7 +141,7 @@ func (s *Store) write() (err error) {
 	return err
 }
 
-// writeAll replaces the file. If the folder does not allow that, it appends what the file lacks.
+// writeAll replaces the file. If the folder does not allow that or has no room, it appends what the file lacks.
 func (s *Store) writeAll(entries []*record) error {
 	ctx := context.Background()
 	file := slog.String("file", s.cfg.Path)
@@ -157,18 +157,26 @@ func (s *Store) writeAll(entries []*record) error {
 	case original != "" && err == nil:
 		s.cfg.Logger.InfoContext(ctx, "history converted", file, slog.String("original", original))
 	case isFixed(err):
-		err = appendMissing(s.cfg.Path, entries)
-		if err == nil {
-			hasWarned := s.appendsOnly.Swap(true)
-			if !hasWarned {
-				s.cfg.Logger.WarnContext(ctx, "history cannot be replaced, so it keeps growing: make its folder writable", file)
-			}
-		}
-		return err
+		return s.appendInstead(entries, "make its folder writable")
+	case original == "" && isFull(err) && s.appendInstead(entries, "its volume needs room for a second copy") == nil:
+		return nil
 	}
 
 	s.appendsOnly.Store(false)
 	return err
+}
+
+// appendInstead appends what the file lacks, and warns once that the file can no longer shrink.
+func (s *Store) appendInstead(entries []*record, mend string) error {
+	if err := appendMissing(s.cfg.Path, entries); err != nil {
+		return err
+	}
+
+	if hasWarned := s.appendsOnly.Swap(true); !hasWarned {
+		s.cfg.Logger.WarnContext(context.Background(), "history cannot be replaced, so it keeps growing",
+			slog.String("file", s.cfg.Path), slog.String("hint", mend))
+	}
+	return nil
 }
 
 // takeAll returns all terms, oldest first, and clears the list of unsaved changes.
@@ -199,6 +207,11 @@ func (s *Store) load() error {
 		s.loaded = nil
 	}
 
+	if err == nil && IsSkipped(readErr) {
+		s.cfg.Logger.WarnContext(context.Background(), "history has damaged lines, keeping all others",
+			slog.String("file", s.cfg.Path), slog.Any("error", readErr))
+		return nil
+	}
 	if err != nil || readErr == nil || errors.Is(readErr, fs.ErrNotExist) {
 		return err
 	}
