@@ -39,6 +39,18 @@ func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {
 	}
 }
 
+// A proxy that drops the query string returns the first page again and again.
+func TestPrintTermsRefusesTheSamePageTwice(t *testing.T) {
+	var lines strings.Builder
+	firstPage := func(history.Query) (status.TermsResponse, error) {
+		return status.TermsResponse{Terms: make([]status.Term, 1), Next: "second"}, nil
+	}
+	_, err := console.PrintTerms(&lines, "json", history.Query{Limit: 5}, firstPage)
+	if err == nil || strings.Count(lines.String(), "\n") != 1 {
+		t.Errorf("%v after\n%s", err, &lines)
+	}
+}
+
 // pieces has what each call of Write got.
 type pieces []string
 
