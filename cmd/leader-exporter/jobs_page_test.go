@@ -17,7 +17,7 @@ import (
 // shownJobsSQL stores a healthy, a failing and a paused job of the default election, and an overdue job of another.
 const shownJobsSQL = schedule.TableSQL + ";" + schedule.AttemptsSQL + `;
 	INSERT INTO plexsphere_schedule (election, name, spec, zone, next_due, last_success) VALUES
-		('1886156915/1', 'backup', '@daily', 'UTC', '2200-01-01Z', NULL),
+		('1886156915/1', 'backup', '@daily', 'UTC', now() + interval '1 day', NULL),
 		('1886156915/1', 'invoices', '0 3 * * *', 'Europe/Berlin', '2020-01-02Z', '2020-01-01Z'),
 		('1886156915/1', 'cleanup', '@daily', 'UTC', '2020-01-02Z', NULL),
 		('42', 'report', '@daily', 'UTC', '2020-01-02Z', NULL);
@@ -92,6 +92,6 @@ func TestAPIListsJobsProblemsFirst(t *testing.T) {
 		`"last_error_at":"2020-01-02T00:01:02.5Z","last_attempt_at":"2020-01-02T00:01:00Z","last_attempt_seconds":2.5,`+
 		`"replica":"api-1"}],"problems":[]}`)
 
-	execIn(t, b, "UPDATE plexsphere_schedule SET next_due = '2200-01-01Z'")
+	execIn(t, b, "UPDATE plexsphere_schedule SET next_due = now() + interval '12 hours'")
 	e.awaitShownJobs(t, "target=b", strings.Replace(other, "failing", "ok", 1))
 }

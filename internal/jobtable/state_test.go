@@ -2,6 +2,7 @@ package jobtable_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -29,7 +30,7 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 			('late after pause',      -60,  NULL, NULL, NULL, NULL, 0, 0, NULL, -16),
 			('paused',                -60,  NULL, -60,  -60,  -50,  7, 3, -50,  5),
 			('a little late',         -14,  NULL, NULL, NULL, NULL, 0, 0, NULL, NULL),
-			('done by old code',      60,   -60,  -60,  -60,  NULL, 6, 3, -2,   NULL),
+			('done by old code',      1,    -60,  -60,  -60,  NULL, 6, 3, -2,   NULL),
 			('just resumed',          -60,  NULL, NULL, NULL, NULL, 0, 0, NULL, -1),
 			('long run has ended',    -59,  -60,  -60,  -60,  -1,   7, 0, NULL, NULL),
 			('runs after skip',       -5,   NULL, -5,   -5,   NULL, 7, 3, -60,  NULL),
@@ -38,7 +39,7 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 			('runs late',             -600, NULL, -600, -14,  NULL, 7, 0, NULL, NULL),
 			('runs once in 90 years', -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
 			('runs with an odd spec', -600, NULL, -600, -600, NULL, 7, 0, NULL, NULL),
-			('skipped',               60,   NULL, -60,  -60,  -1,   7, 3, -1,   NULL)
+			('skipped',               1,    NULL, -60,  -60,  -1,   7, 3, -1,   NULL)
 		) AS c (name, next_due, last_due, due, began, ended, term, failures, error_at, paused_until);
 		INSERT INTO plexsphere_schedule SELECT '1886156915/1', name,
 			CASE WHEN name ~ 'years' THEN '@every 788400h' WHEN name ~ 'odd' THEN 'soon' ELSE '* * * * *' END,
@@ -70,5 +71,40 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 		"skipped: ok false 3",
 	}, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// S4: A job that a wrong clock has planned is overdue, unless it loses hardly a run.
+func TestJobIsOverdueIfItIsDueLaterThanItsSpecAllows(t *testing.T) {
+	db := pgtest.Database(t)
+	// Times are minutes from now. The name of each job ends with its state.
+	execute(t, db, bothTables+`
+		INSERT INTO plexsphere_schedule (election, name, spec, zone, next_due, last_success)
+		SELECT '1886156915/1', name, spec, zone, now() + due * interval '1 minute', now() + success * interval '1 minute'
+		FROM (VALUES
+			('ran by a wrong clock: overdue',     '@every 2s', 'UTC',           480,  480),
+			('planned by a wrong clock: overdue', '* * * * *', 'Europe/Berlin', 480,  NULL),
+			('weeks ahead: overdue',              '@daily',    'UTC',           9000, 8000),
+			('local zone, wrong clock: overdue',  '* * * * *', 'Local',         480,  480),
+			('local zone: ok',                    '@daily',    'Local',         480,  -960),
+			('local zone, small step: ok',        '@hourly',   'Local',         70,   10),
+			('small step: ok',                    '@every 2s', 'UTC',           14,   14),
+			('small step of a rarer job: ok',     '@every 1m', 'UTC',           15.5, 15),
+			('ran hours early: ok',               '@daily',    'UTC',           1400, 480),
+			('wrong clock: paused',               '@every 2s', 'UTC',           480,  480)
+		) AS c (name, spec, zone, due, success);
+		INSERT INTO plexsphere_schedule VALUES ('1886156915/1', 'moved to a later time after its run: ok', '@every 24h',
+			'UTC', to_timestamp((floor(extract(epoch FROM now()) / 86400) + 2) * 86400));
+		INSERT INTO plexsphere_schedule_attempts (election, name, paused_until)
+		VALUES ('1886156915/1', 'wrong clock: paused', now() + interval '1 hour')`)
+
+	jobs := read(t, db.Connect(t).PgConn(), false)
+	if len(jobs) != 11 {
+		t.Errorf("%d jobs", len(jobs))
+	}
+	for _, j := range jobs {
+		if !strings.HasSuffix(j.Name, ": "+string(j.State)) {
+			t.Errorf("%q is %s", j.Name, j.State)
+		}
 	}
 }
