@@ -99,7 +99,7 @@ func TestMoveOfTheManualKeepsPausesAndDueTimes(t *testing.T) {
 // moveOfTheManual returns the SQL for the tables, the statement and the privilege that the manual names.
 func moveOfTheManual(t *testing.T, schema, role string) string {
 	t.Helper()
-	_, page := manual.Page(t, "would not find the existing tables, stop all replicas first")
+	_, page := manual.Page(t, "or its `search_path`, stop all replicas first")
 	advice := regexp.MustCompile("(?s)`(ALTER TABLE … [A-Z ]+)`.*?grant\\s`(\\w+)`").FindStringSubmatch(page)
 	if advice == nil {
 		t.Fatal("the manual does not say how to move the tables, and what to grant")

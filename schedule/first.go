@@ -17,10 +17,10 @@ const (
 
 // countFrom returns the time after which a job without a row is first due. now is the database's time.
 //
-// Until this replica has seen the row, the job is new and counts from its creation. After that, the row has vanished,
-// and any due time until now may have run.
+// Until this replica has seen the row in any table, the job is new and counts from its creation. After that, the row
+// has vanished, and any due time until now may have run.
 func (j *Job) countFrom(now time.Time) time.Time {
-	if j.sawRow.Load() {
+	if j.sawRow.Load() || j.sawOtherRow {
 		return now
 	}
 

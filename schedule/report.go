@@ -52,13 +52,13 @@ func (j *Job) publish(term context.Context, s state, r row, now time.Time) {
 
 // publishTooFar warns of the row's due time, and keeps it out of the metric so that the job becomes overdue.
 func (j *Job) publishTooFar(term context.Context, r row, now time.Time) {
-	j.runner.Logger.WarnContext(term, "background job waits longer than its spec allows",
-		slog.String("loop", j.config.Name), slog.Time("due", r.due))
-
 	// A time in the future was published while the clock was wrong.
 	if j.publishedDue.Load().After(now) {
 		j.publishedDue.Store(&now)
 	}
+
+	j.runner.Logger.WarnContext(term, "background job waits longer than its spec allows",
+		slog.String("loop", j.config.Name), slog.Time("due", r.due))
 }
 
 // publishSuccess shows the last success in the row, which may have been on another replica.

@@ -3,14 +3,12 @@ package schedule
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/plexsphere/leader-exporter/internal/jobtable"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -51,9 +49,8 @@ func (j *Job) sharedCache(term context.Context) *rowCache {
 		table string
 	}
 
-	schemaPrefix := strings.TrimSuffix(j.table.name, jobtable.DueTimes)
 	fresh := &rowCache{
-		attempts: attemptTable{name: schemaPrefix + jobtable.Attempts, searching: newLock()},
+		attempts: attemptTable{name: attemptsBeside(j.table.name), searching: newLock()},
 		viewing:  newLock(),
 	}
 	return shared(term, key{j.config.Pool, j.table.name}, fresh)

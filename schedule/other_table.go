@@ -1,0 +1,95 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/internal/termctx"
+)
+
+const (
+	// otherTablesSQL returns the tables of due times in the search_path, other than $1. They must belong to the job's
+	// role or to the owner of $1, so that no other role can stop the job, or make it run code. A table without an index
+	// is only a copy, because a job needs the primary key.
+	otherTablesSQL = `SELECT schema, name
+		FROM pg_catalog.unnest(pg_catalog.current_schemas(false)) AS schema
+		CROSS JOIN pg_catalog.format('%I.plexsphere_schedule', schema) AS name
+		JOIN pg_catalog.pg_class AS other ON other.oid OPERATOR(pg_catalog.=) pg_catalog.to_regclass(name)
+		LEFT JOIN pg_catalog.pg_class AS own ON own.oid OPERATOR(pg_catalog.=) pg_catalog.to_regclass($1)
+		WHERE (other.oid OPERATOR(pg_catalog.=) own.oid) IS NOT TRUE
+			AND other.relkind OPERATOR(pg_catalog.=) 'r' AND other.relhasindex
+			AND (other.relowner OPERATOR(pg_catalog.=) own.relowner
+				OR pg_catalog.pg_get_userbyid(other.relowner) OPERATOR(pg_catalog.=) current_user)`
+
+	// Operators run these statements, so each must fit on one line of the log.
+	moveTableSQL = `ALTER TABLE IF EXISTS %s SET SCHEMA %s`
+	moveRowsSQL  = `WITH moved AS (DELETE FROM %s WHERE election = '%s' RETURNING *) ` +
+		`INSERT INTO %s TABLE moved ON CONFLICT DO NOTHING`
+)
+
+// otherTable is a table of due times that the search_path reaches, but that the job does not use.
+type otherTable struct {
+	schema string
+	name   string // quoted, with its schema
+}
+
+// refuseFreshStart fails if the job has its row in an [otherTable]. A job that started afresh beside that row would
+// lose its pause, and could repeat a due time. A table that the role cannot read proves nothing, and so stops no job.
+func (j *Job) refuseFreshStart(term context.Context, conn *pgxpool.Conn) error {
+	election := termctx.From(term).Election
+	if election == "" { // All fake leaders share this election, so the row would be another test's.
+		return nil
+	}
+
+	own := cmp.Or(j.table.name, j.wantedTable())
+	rows, _ := conn.Query(term, otherTablesSQL, own)
+	others, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (other otherTable, err error) {
+		err = row.Scan(&other.schema, &other.name)
+		return other, err
+	})
+	if err != nil && !isUnusable(err) {
+		return j.explain("find", err)
+	}
+
+	for _, other := range others {
+		var hasRow bool
+		err := conn.QueryRow(term, fmt.Sprintf(hasRowSQL, other.name), election, j.config.Name).Scan(&hasRow)
+		if err != nil && !isUnusable(err) {
+			return j.explain("find", err)
+		}
+
+		if hasRow {
+			j.sawOtherRow = true
+			return fmt.Errorf("schedule: the job's row is in %s, but Config.Schema or the search_path leads to %s: "+
+				"set Config.Schema to %q, or delete that row if it is outdated, or %s",
+				other.name, own, other.schema, j.repairByMoving(other, election))
+		}
+	}
+	return nil
+}
+
+// repairByMoving says how the job's rows get into its own tables. If those exist, they may have the rows of other jobs,
+// so they must stay. The attempts move first, because the job can run as soon as it finds its due time.
+func (j *Job) repairByMoving(other otherTable, election string) string {
+	if j.table.isFound() {
+		return "stop this election's replicas that use the old table, and run " +
+			fmt.Sprintf(moveRowsSQL, attemptsBeside(other.name), election, attemptsBeside(j.table.name)) + "; " +
+			fmt.Sprintf(moveRowsSQL, other.name, election, j.table.name)
+	}
+
+	schema := pgx.Identifier{j.config.Schema}.Sanitize()
+	return "stop all services that use the old table, give them the new schema too, and run " +
+		fmt.Sprintf(moveTableSQL, attemptsBeside(other.name), schema) + "; " +
+		fmt.Sprintf(moveTableSQL, other.name, schema)
+}
+
+// attemptsBeside returns the name of the table of attempts that belongs to a table of due times.
+func attemptsBeside(dueTimes string) string {
+	return strings.TrimSuffix(dueTimes, jobtable.DueTimes) + jobtable.Attempts
+}
