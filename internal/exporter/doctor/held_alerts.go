@@ -23,16 +23,16 @@ type heldAlert struct {
 	ends []route
 }
 
-func nameOf(alert model.LabelSet) string { return string(alert[model.AlertNameLabel]) }
+func (a heldAlert) labels() model.LabelSet { return a.Labels }
 
-// alertNames lists the held alerts that meet a condition.
-func (r routing) alertNames(meets func(heldAlert) bool) (names []string) {
-	for _, a := range filter(r.alerts, meets) {
-		names = append(names, nameOf(a.Labels))
-	}
+// isDue reports whether Alertmanager must have tried to send the alert to the receiver at this end of its route.
+func (a heldAlert) isDue(end route, now time.Time) bool {
+	const slack = 5 * time.Second
 
-	return names
+	return a.Status.State == "active" && len(end.timeIntervals()) == 0 && now.Sub(a.StartsAt) > end.wait()+slack
 }
+
+func nameOf(alert model.LabelSet) string { return string(alert[model.AlertNameLabel]) }
 
 // readHeldAlerts asks for the alerts that can mute a page, delay it, or show that its receiver fails. A usual
 // configuration needs no request. The error of a request stays with the inhibit rule or the receiver that needs it.

@@ -94,6 +94,7 @@ func (all *teams) answers(t *testing.T, rules []rule, flag string) map[string]st
 		t.Fatal(s.routingErr)
 	}
 
+	s.index = newIndexes(&s.facts)
 	elections := findElections(&s.facts)
 	s.readHeldAlerts(t.Context(), elections)
 

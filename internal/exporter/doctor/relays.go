@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
+
+	"github.com/prometheus/common/model"
 )
 
 // A relay is a target that serves the gauges of other processes. If it drops their timestamps, each of them has exactly
@@ -21,16 +22,25 @@ const scrapeTimes = `count_values by (job, instance) ("time", timestamp(up) unle
 // source identifies a target or a process.
 type source struct{ job, instance string }
 
-func (s series) source() source { return source{s.label("job"), s.label("instance")} }
+func sourceOf(labels model.LabelSet) source {
+	return source{string(labels["job"]), string(labels["instance"])}
+}
+
+// servingTargets returns the targets that have the gauge among their metadata.
+func (f *facts) servingTargets() map[source]bool {
+	serving := map[source]bool{}
+	for _, m := range f.serving {
+		serving[source{m.Target["job"], m.Target["instance"]}] = true
+	}
+
+	return serving
+}
 
 // relays returns the targets that serve the gauge, but under whose labels Prometheus has none.
 func (f *facts) relays() map[source]bool {
-	relays := map[source]bool{}
-	for _, m := range f.serving {
-		relays[source{m.Target["job"], m.Target["instance"]}] = true
-	}
+	relays := f.servingTargets()
 	for _, s := range f.gauges {
-		delete(relays, s.source())
+		delete(relays, sourceOf(s.labels))
 	}
 
 	return relays
@@ -39,8 +49,7 @@ func (f *facts) relays() map[source]bool {
 // relaysErr says why a relay can have gone unnoticed. Only a job with honor_labels can have one, and only Prometheus
 // itself says what its targets serve.
 func (f *facts) relaysErr() error {
-	honorsLabels := slices.ContainsFunc(f.settings.Jobs, func(job scrapeJob) bool { return job.HonorLabels })
-	if honorsLabels && f.notPrometheus() == nil {
+	if len(f.index.honorsLabels) > 0 && f.notPrometheus() == nil {
 		return cmp.Or(f.servingErr, f.restampedErr)
 	}
 
@@ -59,7 +68,7 @@ func (f *facts) readRestamped(ctx context.Context) ([]series, error) {
 
 	scrapesAt := map[string][]series{}
 	for _, s := range all {
-		if relays[s.source()] { // among all targets, some scrape would match by chance
+		if relays[sourceOf(s.labels)] { // among all targets, some scrape would match by chance
 			scrapesAt[s.label("time")] = append(scrapesAt[s.label("time")], s)
 		}
 	}

@@ -59,6 +59,15 @@ func (f *facts) readSettings(ctx context.Context) {
 // notPrometheus returns an error if the server does not show how it sends alerts. Stores such as Thanos do not.
 func (f *facts) notPrometheus() error { return cmp.Or(f.sendsToErr, f.settingsErr) }
 
+func (s settings) jobsThatHonorLabels() map[string]bool {
+	names := map[string]bool{}
+	for _, job := range filter(s.Jobs, func(job scrapeJob) bool { return job.HonorLabels }) {
+		names[job.Name] = true
+	}
+
+	return names
+}
+
 // entryOf returns the index of the entry that lists an Alertmanager, or else of the first one with service discovery.
 func (s settings) entryOf(manager v1.AlertManager) int {
 	isListed := func(target string) bool { // Prometheus may add the port

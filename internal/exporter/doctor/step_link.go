@@ -106,11 +106,12 @@ func (f *facts) hasSendErrors() bool {
 // keeps an alert for minutes after the link has broken.
 func (f *facts) linkWorks() bool {
 	lastReload := f.runtime.LastConfigTime.Add(time.Second) // Prometheus rounds it down
+	copiesOf := f.link.copies()
 
 	for _, sent := range f.sentAlerts() {
 		lifetime := 4 * max(f.link.resendDelay, sent.interval) // Prometheus sets EndsAt this far ahead, by its own clock
 
-		for _, held := range f.link.copiesOf(sent) {
+		for _, held := range copiesOf(sent) {
 			sentAt := held.EndsAt.Add(-lifetime)
 			if f.now.Sub(sentAt) <= f.link.period(sent) && sentAt.After(lastReload) {
 				return true
@@ -123,7 +124,9 @@ func (f *facts) linkWorks() bool {
 
 // linkHasWorked reports whether Alertmanager has any alert of this Prometheus, even an old copy.
 func (f *facts) linkHasWorked() bool {
-	return slices.ContainsFunc(f.sentAlerts(), func(sent sentAlert) bool { return len(f.link.copiesOf(sent)) > 0 })
+	copiesOf := f.link.copies()
+
+	return slices.ContainsFunc(f.sentAlerts(), func(sent sentAlert) bool { return len(copiesOf(sent)) > 0 })
 }
 
 // overdueAlerts names those that Prometheus must have sent since its last reload, and since Alertmanager started.

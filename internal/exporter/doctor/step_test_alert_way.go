@@ -79,7 +79,7 @@ func describeInhibitions(r routing, alert model.LabelSet) string {
 		switch {
 		case !inhibit.canMute(alert):
 			continue
-		case len(r.sourcesOf(inhibit, alert)) > 0:
+		case len(r.sourcesOf(i, alert)) > 0:
 			clauses = append(clauses, fmt.Sprintf("is muted by entry %d of inhibit_rules", i+1))
 		default:
 			clauses = append(clauses, fmt.Sprintf("can be muted by entry %d of inhibit_rules", i+1))

@@ -62,6 +62,14 @@ scrape_configs:
     relabel_configs: *shop
     metric_relabel_configs: [{source_labels: [instance, job], target_label: instance}]
     static_configs: [{targets: *healthy, labels: {deployment: new-instance}}]
+  - job_name: stripped
+    relabel_configs: *shop
+    metric_relabel_configs: [{action: labeldrop, regex: instance}]
+    static_configs: [{targets: [$LEADER, $SECOND], labels: {deployment: no-instance}}]
+  - job_name: addressed
+    relabel_configs: *shop
+    metric_relabel_configs: [{source_labels: [target], regex: o1|o2, action: keep}]
+    static_configs: [{targets: [$EXPORTER], labels: {deployment: own-server-addr, server_addr: eu}}]
   - job_name: again
     static_configs: [{targets: *healthy, labels: {deployment: good}}]
   - job_name: exporter
