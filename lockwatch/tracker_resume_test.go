@@ -2,6 +2,7 @@ package lockwatch_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -207,5 +208,46 @@ func TestDatabaseIsWatchedAsLongAsItExists(t *testing.T) {
 	s = await(t, again, "up", func(s lockwatch.Snapshot) bool { return s.Err == nil })
 	if l, _ := state(s, "leader", "followed"); l.Term == nil || !l.Term.Start.Equal(begun.Term.Start) {
 		t.Errorf("resumed: %+v, want the term of %v to continue", l, begun.Term)
+	}
+}
+
+// After a reboot, the alerts must expect a leader in the database that has lost it, and in no other. The next restart
+// retires that database.
+func TestRestartRemembersOnlyTheDatabaseThatHasLostItsLeader(t *testing.T) {
+	server := pgtest.Cluster(t, pgserver.Options{})
+	admin := connectAs(t, server.DSN("postgres"), "")
+	for _, name := range []string{"lost", "dropped"} {
+		exec(t, admin, "CREATE DATABASE "+name)
+		exec(t, connectAs(t, server.DSN(name), ""), takeLock)
+	}
+
+	var terms []lockwatch.Term
+	restart := func() (led []string) {
+		t.Helper()
+		cfg := leaderLock(server.DSN("postgres"), lockwatch.AllDatabases)
+		cfg.Resume = terms
+		s, err := newWatcher(t, cfg).Poll(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		terms = s.Changes
+		for _, lock := range s.Locks {
+			if lock.Led > 0 {
+				led = append(led, lock.Datname)
+			}
+		}
+		return led
+	}
+	restart()
+
+	exec(t, admin, "DROP DATABASE dropped WITH (FORCE)")
+	exec(t, admin, "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = 'lost'")
+
+	if led := restart(); !slices.Equal(led, []string{"lost"}) {
+		t.Errorf("after a restart, %q have had a leader, want only lost", led)
+	}
+	if led := restart(); len(led) > 0 {
+		t.Errorf("after a second restart, %q have had a leader, want none", led)
 	}
 }
