@@ -16,7 +16,7 @@ import (
 // A namespace has the service api, and gets billing as the manual says. In the second namespace, the labels also begin
 // with the cluster's name. Each service's replicas and lock must share a label that the other service does not have.
 func (c cluster) testAnotherService(t *testing.T) {
-	_, page := manual.Page(t, "Apply a copy of the PodMonitor")
+	_, page := manual.Page(t, "a copy of the PodMonitor")
 	steps := instructions{t, strings.Join(strings.Fields(page), " ")}
 	values := read(t, deploy+"/helm/examples/prometheus-operator.yaml")
 	monitor := read(t, manifests+"replicas.podmonitor.yaml")
@@ -38,10 +38,10 @@ func (c cluster) testAnotherService(t *testing.T) {
 	} {
 		c = c.in(t, setup.namespace)
 		c.install(t, chart, "--values="+write(t, setup.values))
-		c.run(t, "kubectl", "apply", "--filename="+write(t, setup.monitor))
+		c.run(t, "kubectl", "create", "--filename="+write(t, setup.monitor))
 
 		c.install(t, chart, "--values="+write(t, steps.addTarget(setup.values)))
-		c.run(t, "kubectl", "apply", "--filename="+write(t, steps.copyMonitor(setup.monitor)))
+		c.run(t, "kubectl", "create", "--filename="+write(t, steps.copyMonitor(setup.monitor)))
 
 		jobs = append(jobs, c.exporterJobWith(t, program, secrets))
 		for app, db := range map[string]*pgtest.DB{"api": api, "billing": billing} {

@@ -32,6 +32,7 @@ func TestOnAPIServer(t *testing.T) {
 		"root is refused":    c.testRoot,
 		"several namespaces": c.testNamespaces,
 		"another service":    c.testAnotherService,
+		"second install":     c.testSecondInstall,
 		"unknown fields":     c.testUnknownFields,
 		"test alert":         c.testTestAlert,
 	} {
