@@ -31,7 +31,7 @@ func startMonitoring(t *testing.T, folder, exporter string, replicas ...string,
 	t.Helper()
 	return timing{
 		scrapeInterval: "500ms",
-		routes:         []string{"(30s|5m)\n", "200ms\n"},
+		routes:         []string{"(30s|1m|5m)\n", "200ms\n"},
 		rules: "leader-exporter rules --check-interval=1s --scrape-interval=500ms --evaluation-interval=500ms " +
 			"> background-leader.rules.yaml",
 	}.startMonitoring(t, folder, exporter, replicas...)
