@@ -70,9 +70,10 @@ type attempt struct {
 	id                attemptID
 	replica           string
 	isInterrupted     bool
-	interruptions     int // in a row, including the last attempt
-	failures          int // since the last success
-	failuresOfDueTime int // the same, but zero unless the present due time has failed
+	wasStopped        bool // a stop or a step-down has ended it without a result
+	interruptions     int  // in a row, including the last attempt
+	failures          int  // since the last success
+	failuresOfDueTime int  // the same, but zero unless the present due time has failed
 
 	// Operators set these fields (operate.go).
 	pausedUntil time.Time
@@ -132,6 +133,7 @@ func (s storedAttempt) interpret(r row, seenToEnd attemptID) attempt {
 	if s.due.Time.Equal(r.due) {
 		a.interruptions = s.interruptions
 		a.isInterrupted = s.hasNoEnd && !a.id.is(seenToEnd)
+		a.wasStopped = !s.hasNoEnd && !s.errorAt.Time.After(s.began.Time) && r.lastDue.Before(r.due)
 	}
 
 	// An interrupted attempt could not count itself. The begin of the next one stores these counts.

@@ -2,11 +2,14 @@ package schedule_test
 
 import (
 	"context"
+	"errors"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/schedule"
 )
@@ -66,4 +69,53 @@ func TestLateRecordOfAStopStillCounts(t *testing.T) {
 	close(finish)
 	r.awaitThat(t, "the other runs", func() bool { return calls.Load() == 2 })
 	await(t, db, "SELECT failures = 0 AND interruptions = 2 FROM plexsphere_schedule_attempts WHERE ended IS NULL")
+}
+
+// S14: A run that repeats an unfinished one is logged, but neither a first run nor a retry is.
+func TestRepeatedRunIsLogged(t *testing.T) {
+	t.Parallel()
+	const repeats = "repeats an unfinished run"
+
+	for cause, cut := range map[string]func(*testing.T, *pgtest.DB, *replica){
+		"crashed or lost the lock": func(t *testing.T, db *pgtest.DB, r *replica) {
+			t.Helper()
+			loseLock(t, db)
+			r.awaitLog(t, "lock lost")
+		},
+		"stopped or stepped down": func(*testing.T, *pgtest.DB, *replica) {},
+	} {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			db := database(t)
+			start := func(name string, work func(context.Context, time.Time) error) *replica {
+				pool := db.Pool(t)
+				election := leader.Config{Pool: pool, Name: name, CheckInterval: 2 * time.Second}
+				return newReplicaWith(t, election, pool, farDaily()).run(t, work)
+			}
+			addDue(t, db, farDaily(), "invoices")
+			execute(t, db, "UPDATE plexsphere_schedule SET next_due = '2020-01-02 12:00Z'")
+
+			var calls atomic.Int32
+			first := start("api-1", func(ctx context.Context, _ time.Time) error {
+				if calls.Add(1) == 1 {
+					return errors.New("no tax rate")
+				}
+				<-ctx.Done()
+				return ctx.Err()
+			})
+			first.awaitThat(t, "the retry runs", func() bool { return calls.Load() == 2 })
+			early := first.logs.With(repeats)
+			cut(t, db, first)
+			first.stop()
+
+			second := start("api-2", func(context.Context, time.Time) error { return nil })
+			await(t, db, "SELECT count(last_due) = 1 FROM plexsphere_schedule")
+
+			lines := append(first.logs.With(repeats), second.logs.With(repeats)...)
+			want := regexp.MustCompile(`loop=invoices due=2020-01-02.* begun_by=api-1 .*` + cause)
+			if len(early) > 0 || len(lines) == 0 || !want.MatchString(lines[0]) {
+				t.Errorf("before the end of the term: %q\nin all: %q", early, lines)
+			}
+		})
+	}
 }
