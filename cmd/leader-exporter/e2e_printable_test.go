@@ -115,11 +115,12 @@ func TestNamesCannotControlTheTerminal(t *testing.T) {
 		t.Helper()
 		pgtest.Eventually(t, patience, "terms shows the leader with "+flag, func() (bool, string) {
 			_, table, problem := command(t, "terms", flag)
-			_, row, _ := strings.Cut(table, "\n")
-			if row != "" {
-				requireHarmless(t, row, 1, harmless)
+			_, rows, _ := strings.Cut(table, "\n")
+			if !strings.Contains(rows, "no leader for") {
+				return false, problem
 			}
-			return row != "", problem
+			requireHarmless(t, strings.Replace(rows, "\n\n", "\n", 1), 2, harmless)
+			return true, ""
 		})
 	}
 	requireTerm("--url=" + e.url)

@@ -40,6 +40,26 @@ func judge(t status.Term) judgedTerm {
 	return judged
 }
 
+// shownState is the State for the table. If the holder led for only a part of the term, it says for how long.
+func (t judgedTerm) shownState() string {
+	length, _ := t.Length()
+	var led time.Duration
+	isPartial := false
+
+	for _, p := range t.Periods() {
+		if p.Kind == status.Led {
+			led += p.To.Sub(p.From)
+		} else if p.To.After(t.Start) && p.From.Before(t.Start.Add(length)) {
+			isPartial = true
+		}
+	}
+
+	if isPartial && led > 0 {
+		return "led for " + led.Round(time.Millisecond).String()
+	}
+	return t.State
+}
+
 // longestLag is how old the last record of a lock can be while polls see it. A file has the last poll of a minute ago,
 // and clocks differ.
 const longestLag = 2 * time.Minute
@@ -132,7 +152,7 @@ func (p gapPrinter) printTerm(t judgedTerm) {
 		lasted = "at least " + lasted
 	}
 
-	p.table.add("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n", formatTime(t.Start), end, lasted, t.State,
+	p.table.add("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\t%s\n", formatTime(t.Start), end, lasted, t.shownState(),
 		t.Target, t.Datname, t.Lock, pid(t.PID), orDash(t.ApplicationName), orDash(t.Usename), orDash(t.ClientAddr))
 }
 

@@ -74,7 +74,8 @@ func TestTableOfManyTermsIsAlignedAndCheap(t *testing.T) {
 			"0001-01-01T00:00:00.000Z  unknown  0s      eu         shop     mail  7    -            -     -\n"
 		last = "0001-01-01T00:00:00.000Z  unknown  0s      tromsø\\t1  shop     mail  7    -            -     -\n"
 	)
-	if text := strings.Join(out, ""); err != nil || !strings.HasPrefix(text, first) || !strings.HasSuffix(text, last) {
+	text, _, _ := strings.Cut(strings.Join(out, ""), "\nDatabase ")
+	if err != nil || !strings.HasPrefix(text, first) || !strings.HasSuffix(text, last) {
 		t.Errorf("%v\n%.300s\n%s", err, text, text[max(0, len(text)-200):])
 	}
 	if perTerm := (after.TotalAlloc - before.TotalAlloc) / status.MaxTerms; perTerm > 5000 || len(out) > len(terms) {

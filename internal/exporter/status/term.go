@@ -51,6 +51,32 @@ func (t Term) Length() (length time.Duration, isExact bool) {
 // Judge returns the gaps of a term, and whether its holder led at any time: Led, Gap if it did not, or Unseen. A term
 // from a line without gaps gets the gap with which a timeline draws it.
 func (t Term) Judge() (Kind, []history.Gap) {
+	gaps := t.entry().Gaps
+	isDoubt := func(g history.Gap) bool {
+		return !g.Start.Before(t.Start) && (t.End == nil || g.Start.Before(*t.End)) &&
+			newPeriod(g.Start, g.End, g.Cause, "").Kind == Gap
+	}
+
+	switch {
+	case slices.ContainsFunc(t.Periods(), func(p Period) bool { return p.Kind == Led }):
+		return Led, gaps
+	case slices.ContainsFunc(gaps, isDoubt):
+		return Gap, gaps
+	default:
+		return Unseen, gaps
+	}
+}
+
+// Periods returns what the term and its gaps add to a [Timeline], oldest first. They can have holes.
+func (t Term) Periods() []Period {
+	e := t.entry()
+	past := Timeline{Now: e.Until().Add(1)}
+	past.paintTerm(&e, &lockwatch.LockState{}, Inexact)
+	return past.Periods
+}
+
+// entry returns as much of the history's entry as a timeline needs.
+func (t Term) entry() history.Entry {
 	e := history.Entry{Gaps: deref(t.Gaps), Term: lockwatch.Term{
 		Start: t.Start, LastSeen: t.LastSeen, End: deref(t.End),
 		Holder: lockwatch.Holder{PID: t.PID, ApplicationName: deref(t.ApplicationName), Foreign: t.Foreign},
@@ -65,21 +91,7 @@ func (t Term) Judge() (Kind, []history.Gap) {
 		}
 	}
 
-	past := Timeline{Now: e.Until().Add(1)}
-	past.paintTerm(&e, &lockwatch.LockState{}, 0)
-
-	isDoubt := func(g history.Gap) bool {
-		return !g.Start.Before(t.Start) && (t.End == nil || g.Start.Before(*t.End)) &&
-			newPeriod(g.Start, g.End, g.Cause, "").Kind == Gap
-	}
-	switch {
-	case slices.ContainsFunc(past.Periods, func(p Period) bool { return p.Kind == Led }):
-		return Led, e.Gaps
-	case slices.ContainsFunc(e.Gaps, isDoubt):
-		return Gap, e.Gaps
-	default:
-		return Unseen, e.Gaps
-	}
+	return e
 }
 
 // MaxTerms is the maximum number of terms in a response.
