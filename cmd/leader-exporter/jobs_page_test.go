@@ -95,3 +95,25 @@ func TestAPIListsJobsProblemsFirst(t *testing.T) {
 	execIn(t, b, "UPDATE plexsphere_schedule SET next_due = now() + interval '12 hours'")
 	e.awaitShownJobs(t, "target=b", strings.Replace(other, "failing", "ok", 1))
 }
+
+// Programs keep the state ok. The page puts a late job before healthy ones, and names the service on each card.
+func TestJobThatWaitsIsLateForPeople(t *testing.T) {
+	t.Parallel()
+	db := pgtest.Database(t)
+	execIn(t, db, schedule.TableSQL+";"+schedule.AttemptsSQL+`; INSERT INTO plexsphere_schedule VALUES
+		('1886156915/1', 'backup', '@daily', 'UTC', now() + interval '1 hour'),
+		('1886156915/1', 'sync', '@daily', 'UTC', now() - interval '3 minutes'),
+		('42', 'unwatched', '@daily', 'UTC', now() + interval '1 hour')`)
+	file := "--config.file=" + string(newTestFile(t,
+		fmt.Sprintf(`targets: [{name: a, dsn: %q, labels: {deployment: "shop/<i>"}}]`, db.DSN)))
+	e := startExporter(t, file)
+
+	const service = `Deployment <b><bdi>shop/&lt;i&gt;<`
+	e.awaitMatch(t, "/", `(?s)`+service+`.*Jobs: 1 late, 1 ok.*<tr class="unsure">.*sync.*<strong>late<.*`+
+		`<tr class="good">.*backup.*<strong>ok<.*`+service+`.*unwatched`)
+	wantJobs(t, exitOK, `\nbackup +\S+ +ok .*\nsync +\S+ +late .*\n  it is due, but no replica runs it`, file)
+
+	wantJobs(t, exitOK, `"name":"sync"[^}]*"state":"ok"`, file, "--output=json")
+	e.awaitMatch(t, "/api/v1/jobs", `"name":"sync"[^}]*"state":"ok"`)
+	e.awaitMetrics(t, []string{`leader_job_state{.*loop="sync".*verdict="ok"} 1`}, `"late"`)
+}

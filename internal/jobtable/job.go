@@ -35,6 +35,7 @@ type Job struct {
 
 	// The other fields come from the table of attempts.
 	IsRunning bool
+	IsLate    bool // Its State is OK, but it has been due for over a minute, and nobody runs it.
 	MayHang   bool // The run has lasted far beyond the following due time.
 	Began     time.Time
 	Took      time.Duration // It is zero if the attempt has no end.
@@ -92,6 +93,7 @@ func (j *Job) complete(a attempt, now time.Time) {
 	j.IsRunning = j.isUnfinished(a) && a.termGoesOn
 	j.MayHang = j.IsRunning && j.runsTooLong(now)
 	j.State = j.judge(a, now)
+	j.IsLate = j.State == OK && j.waited(a, now) > lateAfter
 }
 
 // sortJobs puts problems first, and otherwise sorts by name.

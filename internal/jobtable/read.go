@@ -40,6 +40,12 @@ func (t Tables) Read(ctx context.Context, conn *pgconn.PgConn, withErrors bool) 
 		jobs[i].complete(a, now)
 	}
 
+	if t.WhyNoAttempts(jobs) != nil { // a job that seems to wait may be running
+		for i := range jobs {
+			jobs[i].IsLate = false
+		}
+	}
+
 	sortJobs(jobs)
 	return jobs, now, nil
 }

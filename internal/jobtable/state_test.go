@@ -108,3 +108,43 @@ func TestJobIsOverdueIfItIsDueLaterThanItsSpecAllows(t *testing.T) {
 		}
 	}
 }
+
+func TestJobIsLateOnlyIfItHasWaitedForAMinute(t *testing.T) {
+	db := pgtest.Database(t)
+	// Times are seconds from now. Term 7 goes on. The name of each job ends with its state for people.
+	execute(t, db, bothTables+`
+		CREATE FUNCTION at(int) RETURNS timestamptz LANGUAGE sql AS $$SELECT now() + $1 * interval '1 second'$$;
+		CREATE TABLE cases AS SELECT * FROM (VALUES
+			('waits: late',            -70,  NULL, NULL, NULL),
+			('after a stop: late',     -300, -300, -70,  NULL),
+			('after a pause: late',    -300, NULL, NULL, -70),
+			('handover: ok',           -10,  NULL, NULL, NULL),
+			('stopped just now: ok',   -300, -300, -10,  NULL),
+			('resumed just now: ok',   -300, NULL, NULL, -10),
+			('not due: ok',            30,   NULL, NULL, NULL),
+			('long run: running',      -300, -300, NULL, NULL),
+			('due: paused',            -300, NULL, NULL, 600),
+			('waits longer: overdue', -1000, NULL, NULL, NULL)
+		) AS c (name, due, began, ended, paused_until);
+		INSERT INTO plexsphere_schedule SELECT '1886156915/1', name, '@hourly', 'UTC', at(due) FROM cases;
+		INSERT INTO plexsphere_schedule_attempts (election, name, due, began, ended, term, paused_until)
+		SELECT '1886156915/1', name, at(began), at(began), at(ended), 7, at(paused_until) FROM cases`)
+	hold := fmt.Sprintf("SELECT pg_advisory_lock(%s)", lockkey.BackgroundLeader().Term(7))
+	if _, err := db.Connect(t).Exec(t.Context(), hold); err != nil {
+		t.Fatal(err)
+	}
+
+	jobs := read(t, db.Connect(t).PgConn(), false)
+	for _, j := range jobs {
+		if !strings.HasSuffix(j.Name, ": "+string(j.Shown())) || len(jobs) != 10 {
+			t.Errorf("%q, one of %d jobs, is %s", j.Name, len(jobs), j.Shown())
+		}
+	}
+
+	execute(t, db, "DROP TABLE plexsphere_schedule_attempts")
+	for _, j := range read(t, db.Connect(t).PgConn(), false) {
+		if j.IsLate {
+			t.Errorf("%q is late, although nothing would show that it runs", j.Name)
+		}
+	}
+}

@@ -77,7 +77,7 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	var details strings.Builder
 
 	name := j.Name
-	state := string(j.State)
+	state := string(j.Shown())
 	if letters := []rune(name); len(letters) > longestName {
 		name = string(letters[:longestName-1]) + "…"
 		Printf(&details, "  name: %s\n", j.Name)
@@ -89,6 +89,8 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	switch {
 	case j.State == jobtable.Paused:
 		Printf(&details, "  paused until %s\n", Time(j.PausedUntil))
+	case j.IsLate:
+		Printf(&details, "  it is due, but no replica runs it: \"leader-exporter check\" says who leads\n")
 	case j.MayHang:
 		Printf(&details, "  %s\n", LongRun(j))
 	}

@@ -45,6 +45,8 @@ type Job struct {
 	LastAttemptSeconds float64    `json:"last_attempt_seconds,omitempty"`
 	Replica            string     `json:"replica,omitempty"` // of the last attempt
 
+	Shown jobtable.State `json:"-"` // the State for people
+
 	watchedAs string // the lock under which the target watches the job's election in this database, if it does
 }
 
@@ -75,7 +77,7 @@ func newJob(cfg Config, in Schema, j jobtable.Job, watched []lockwatch.LockState
 		Key: j.Election, Name: j.Name, Spec: j.Spec, Zone: j.Zone, State: j.State, Running: j.IsRunning,
 		Failures: j.Failures, NextDue: j.NextDue, LastSuccess: optional(j.LastSuccess),
 		PausedUntil: optional(j.PausedUntil), LastErrorAt: optional(j.ErrorAt), LastAttemptAt: optional(j.Began),
-		LastAttemptSeconds: j.Took.Seconds(), Replica: j.Replica,
+		LastAttemptSeconds: j.Took.Seconds(), Replica: j.Replica, Shown: j.Shown(),
 	}
 
 	for _, lock := range cfg.Locks {

@@ -20,9 +20,10 @@ const (
 
 // jobTable has the jobs of one election in one database.
 type jobTable struct {
-	Jobs []jobs.Job // problems first
-	Now  time.Time  // by the server's clock
-	rows int
+	Deployment string     // see [lockRow.Deployment]
+	Jobs       []jobs.Job // problems first
+	Now        time.Time  // by the server's clock
+	rows       int
 }
 
 // jobNotes has the problems with reading jobs that stand under one lock.
@@ -52,7 +53,14 @@ func (p *page) addJobs(readers []*jobs.Reader) {
 		}
 	}
 
-	for _, table := range tables {
+	deployments := make(map[string]string)
+	for _, row := range p.Locks {
+		deployments[row.Target] = row.Deployment()
+	}
+
+	for e, table := range tables {
+		slices.SortStableFunc(table.Jobs, func(a, b jobs.Job) int { return b.Shown.Urgency() - a.Shown.Urgency() })
+		table.Deployment = deployments[e.target]
 		table.rows = max(minTableJobs, min(maxTableJobs, maxPageJobs/len(tables)))
 		p.troubledJobs += table.troubled()
 	}
@@ -108,7 +116,7 @@ func (t *jobTable) urgency() int {
 	if t == nil {
 		return 0
 	}
-	return t.Jobs[0].State.Urgency()
+	return t.Jobs[0].Shown.Urgency()
 }
 
 // troubled returns the number of jobs whose work stands still.
@@ -154,9 +162,9 @@ func (t *jobTable) Counts() string {
 	var states []jobtable.State
 	count := make(map[jobtable.State]int)
 	for _, job := range t.Jobs {
-		count[job.State]++
-		if !slices.Contains(states, job.State) {
-			states = append(states, job.State)
+		count[job.Shown]++
+		if !slices.Contains(states, job.Shown) {
+			states = append(states, job.Shown)
 		}
 	}
 
@@ -181,7 +189,7 @@ func (t *jobTable) Tone(j jobs.Job) tone {
 	switch {
 	case j.State.IsProblem():
 		return toneBad
-	case j.State == jobtable.Paused, j.Running && t.Now.Sub(j.NextDue) > jobtable.OverdueAfter:
+	case j.Shown == jobtable.Late, j.State == jobtable.Paused, j.Running && t.Now.Sub(j.NextDue) > jobtable.OverdueAfter:
 		return toneUnsure
 	default:
 		return toneGood

@@ -73,6 +73,15 @@ func TestStatusPageEscapesNames(t *testing.T) {
 	}
 }
 
+func TestCardNamesTheDeploymentOfItsTarget(t *testing.T) {
+	r := newRig(t, "<i>shop", "unlabelled")
+	r.targets[1].Labels = nil
+	body := r.get("/").Body.String()
+	if strings.Count(body, "Deployment") != 1 || !strings.Contains(body, "Deployment <b><bdi>&lt;i&gt;shop<") {
+		t.Errorf("want one card with its deployment as text:\n%s", body)
+	}
+}
+
 func TestPageRejectsBadRanges(t *testing.T) {
 	r := newRig(t, "one")
 	for _, wrong := range []string{"1s", "yesterday", "9999h", "-1h"} {
@@ -147,7 +156,7 @@ func TestTimelineOfABusyLockIsTruncated(t *testing.T) {
 
 func TestStatusPageBeginsWithWhoLeads(t *testing.T) {
 	for beginning, targets := range map[string][]string{
-		"Database db , lock leader , key 1886156915/1 , target held api-1 leads": {"held"},
+		"Deployment held Database db , lock leader , key 1886156915/1 , target held api-1 leads": {"held"},
 		"1 of 2 locks have a leader": {"held", "new"},
 	} {
 		r := newRig(t, targets...)
