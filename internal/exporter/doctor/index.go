@@ -12,7 +12,7 @@ import (
 type indexes struct {
 	gauges, pastGauges, pushed, planned *index[series]
 	exporters, pastExporters, standbys  *index[series]
-	locks, watched, holders             *index[series]
+	locks, watched, holders, quiet      *index[series]
 	shared, blocked, used, servers      *index[series]
 	newTerms, frozen, restamped         *index[series]
 	filtered, longTried                 *index[series]
@@ -43,6 +43,7 @@ func newIndexes(f *facts) indexes {
 		locks:         ofSeries(f.locks),
 		watched:       ofSeries(f.watched),
 		holders:       ofSeries(f.holders),
+		quiet:         ofSeries(f.quiet),
 		shared:        ofSeries(f.shared),
 		blocked:       ofSeries(f.blocked),
 		used:          ofSeries(f.used),
