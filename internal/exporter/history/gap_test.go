@@ -104,6 +104,34 @@ func TestPollsThatOnlyAskForTheHolderLeaveNoUnknownTime(t *testing.T) {
 	same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), "silent 20-22")
 }
 
+// Only silence is noticed late. It reaches back neither beyond the term nor into time that no poll saw.
+func TestSilenceBeginsWhenTheStatementWasDue(t *testing.T) {
+	for _, tc := range []struct {
+		verdict        lockwatch.Verdict
+		lastLed, first int
+		want           string
+	}{
+		{"silent", 19, 20, "silent 15-22"},
+		{"silent", 1, 2, "silent 0-4"},
+		{"silent", 10, 20, "unknown 10-20, silent 20-22"},
+		{"no_replica", 19, 20, "no_replica 20-22"},
+	} {
+		s, _ := openStore(t, "")
+		term := open(0, 1)
+		see(s, &term, "leads", 0, tc.lastLed, term)
+
+		for n := range 3 {
+			snapshot := seen(term)
+			snapshot.Interval = time.Second
+			lock := &snapshot.Locks[0]
+			lock.Known, lock.Verdict, lock.MaxHandover = true, tc.verdict, 5*time.Second
+			lock.Streak = lockwatch.Streak{Start: second(tc.first), End: second(tc.first + n)}
+			s.Record("eu", snapshot)
+		}
+		same(t, "gaps", describe(all(t, s, history.Query{})[0].Gaps), tc.want)
+	}
+}
+
 func TestGapsStayInOrderIfTheClockIsSetBack(t *testing.T) {
 	s, _ := openStore(t, "")
 	term := open(0, 1)

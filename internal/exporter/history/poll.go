@@ -178,6 +178,10 @@ func (p poll) seeHolder(state *lockwatch.LockState) {
 		from = until // another exporter may have judged the time before differently
 	}
 
+	if state.Verdict == lockwatch.VerdictSilent && from.Equal(state.Streak.Start) {
+		from = from.Add(-state.MaxHandover) // its statement was due about a check interval before the verdict
+	}
+
 	e.Term = term
 	if cause != "" {
 		e.add(Gap{from, state.Streak.End, cause})
