@@ -144,11 +144,12 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		},
 		"free after silent": {
 			[]streak{a, {40, "a", "silent"}, {10, "", "free"}},
-			nobodyLeads, "term 0+600, gap 600+300, gap 900+100", "a held the lock, but was silent",
+			"bad: No leader for 45 seconds; Last leader: a", "term 0+545, gap 545+355, gap 900+100",
+			"a held the lock, but was silent",
 		},
 		"silent for a while": {
 			[]streak{{100, "b", "leads"}, {40, "b", "silent"}, {19, "b", "leads"}},
-			bLeads, "term 0+600, term 800+200, gap 600+200", "Gap of at least 20.0 seconds, from",
+			bLeads, "term 0+545, term 800+200, gap 545+255", "Gap of at least 25.5 seconds, from",
 		},
 		"free after unknown time": {
 			[]streak{a, {39, "", ""}, {10, "", "free"}},
@@ -266,7 +267,7 @@ func TestPageListsTheNewestGapsAndDrawsAll(t *testing.T) {
 		streaks = append(streaks, streak{100 * i, "a", "silent"}, streak{90*i - 1, "a", "leads"})
 	}
 	r.watch(t, 0, streaks...)
-	list := regexp.MustCompile(`"gaps">\n<li>Gap of at least 10\..*\n(<li>Gap.*\n){4}<li>And 2 more`)
+	list := regexp.MustCompile(`"gaps">\n<li>Gap of at least 15\..*\n(<li>Gap.*\n){4}<li>And 2 more`)
 	if page := r.get("/").Body.String(); !list.MatchString(page) || strings.Count(r.bars("/"), "gap") != 7 {
 		t.Errorf("want 5 gaps in the list and 7 on the timeline:\n%s", page)
 	}
