@@ -18,7 +18,7 @@ func recordAPI(t *testing.T, file string) {
 	packages, err := zip.OpenReader(whole)
 	must(t, err)
 	defer packages.Close()
-	private := regexp.MustCompile(`^` + module + `/(cmd|dashboards|examples|internal)\b`)
+	private := regexp.MustCompile(`^` + regexp.QuoteMeta(module) + `/(cmd|dashboards|examples|internal)\b`)
 	var content strings.Builder
 	public := zip.NewWriter(&content)
 	for _, entry := range packages.File {

@@ -22,6 +22,13 @@ func (c cluster) testSecondInstall(t *testing.T) {
 	monitor := steps.find("Copy \\[the PodMonitor.*?`(kubectl \\w+)`") + " -f"
 	route := steps.find("`(kubectl \\w+)` \\[this AlertmanagerConfig") + " -f"
 
+	// The second team changes something in each file, but not the name of an object.
+	secondTeam := strings.NewReplacer(
+		"/api", "/billing",
+		"127.0.0.1:9099", "billing.example.com",
+		"release: kube-prometheus-stack", "release: billing",
+	)
+
 	for name, tc := range map[string]struct{ command, file, change string }{
 		"helm":    {install(steps), values, "helm upgrade leader-exporter " + chart + " -f"},
 		"readme":  {install(readme), values, "helm upgrade leader-exporter " + chart + " -f"},
@@ -52,13 +59,6 @@ func (c cluster) testSecondInstall(t *testing.T) {
 		})
 	}
 }
-
-// secondTeam changes something in each file, but not the name of an object.
-var secondTeam = strings.NewReplacer(
-	"/api", "/billing",
-	"127.0.0.1:9099", "billing.example.com",
-	"release: kube-prometheus-stack", "release: billing",
-)
 
 // versions lists the objects that a service needs to page, each with the version that changes when it is written.
 func (c cluster) versions(t *testing.T) string {
