@@ -48,7 +48,11 @@ func TestElectionNeedsOnlyTheListedPartsOfTheCatalog(t *testing.T) {
 	}
 
 	// The old leader checks so rarely that it does not notice the loss of its lock.
-	err := inTerm(time.Hour, func(pgx.Tx) error {
+	err := inTerm(time.Hour, func(old pgx.Tx) error {
+		// The transaction begins only with its first statement.
+		if _, err := old.Exec(t.Context(), "SELECT 1"); err != nil {
+			t.Error(err)
+		}
 		if _, err := admin.Exec(t.Context(), `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
 			WHERE datname = current_database() AND (classid, objid, objsubid) = (1886156915, 1, 2)`); err != nil {
 			t.Error(err)
@@ -56,6 +60,10 @@ func TestElectionNeedsOnlyTheListedPartsOfTheCatalog(t *testing.T) {
 		if err := inTerm(time.Second, func(pgx.Tx) error { return nil }); err != nil {
 			t.Error(err)
 		}
+		pgtest.Eventually(t, 30*time.Second, "the old leader's transaction is ended", func() (bool, string) {
+			_, err := old.Exec(t.Context(), "SELECT 1")
+			return err != nil, "it still answers"
+		})
 		return nil
 	})
 	if err == nil {
