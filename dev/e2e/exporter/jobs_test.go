@@ -41,7 +41,8 @@ func TestStatusPageShowsJobs(t *testing.T) {
 	elector, _ := startReplica(t, db, "api-7d9f-x2x")
 	pgtest.Eventually(t, patience, "the replica leads", func() (bool, string) { return elector.IsLeader(), "" })
 	e := startExporter(t, "--history.path="+agedHistory(t, db.Connect(t)),
-		"--config.file="+newFile(t, fmt.Sprintf(`targets: [{name: prod, dsn: '%s'}]`, db.DSN)))
+		"--config.file="+newFile(t, fmt.Sprintf(
+			`targets: [{name: prod, dsn: '%s', labels: {deployment: shop-prod}}]`, db.DSN)))
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	b.awaitText(t, ".lock .jobs", "Jobs: 1 failing, 1 overdue, 1 paused, 1 ok")

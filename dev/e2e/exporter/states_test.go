@@ -110,12 +110,13 @@ func TestStatusPageInEachState(t *testing.T) {
 	// With faster polls, a pause of a busy machine would count as unknown time and cut the gap in two.
 	history := "--history.path=" + agedHistory(t, admin)
 	e := startExporter(t, history, "--config.file="+newFile(t, fmt.Sprintf(
-		`targets: [{name: prod, dsn: '%s', locks: [
+		`targets: [{name: prod, dsn: '%s', labels: {deployment: shop-prod}, locks: [
 			{name: background-leader, key: plxs/1, expected_application_names: [shop-api]}]}]`, dsn)))
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	const nobody = `^No leader for ([2-9]|\d\d|1 minute)`
 	b.requireState(t, "healthy", "^api-7d9f-x2x leads, for 3 days$", green, lightGreen)
+	b.awaitText(t, ".lock .name", "Deployment shop-prod")
 
 	stopReplica()
 	b.requireState(t, "nobody-leads", nobody, red, lightRed)
