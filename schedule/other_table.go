@@ -16,8 +16,9 @@ import (
 const (
 	// otherTablesSQL returns the tables of due times in the search_path, other than $1. They must belong to the job's
 	// role or to the owner of $1, so that no other role can stop the job, or make it run code. A table without an index
-	// is only a copy, because a job needs the primary key.
-	otherTablesSQL = `SELECT schema, name
+	// is only a copy, because a job needs the primary key. The server also quotes the schema $2, and does so only if
+	// that is needed: a log escapes quotes, and SQL with them cannot be pasted from there.
+	otherTablesSQL = `SELECT schema, name, pg_catalog.quote_ident($2)
 		FROM pg_catalog.unnest(pg_catalog.current_schemas(false)) AS schema
 		CROSS JOIN pg_catalog.format('%I.plexsphere_schedule', schema) AS name
 		JOIN pg_catalog.pg_class AS other ON other.oid OPERATOR(pg_catalog.=) pg_catalog.to_regclass(name)
@@ -37,6 +38,7 @@ const (
 type otherTable struct {
 	schema string
 	name   string // quoted, with its schema
+	moveTo string // Config.Schema, quoted
 }
 
 // refuseFreshStart fails if the job has its row in an [otherTable]. A job that started afresh beside that row would
@@ -48,9 +50,9 @@ func (j *Job) refuseFreshStart(term context.Context, conn *pgxpool.Conn) error {
 	}
 
 	own := cmp.Or(j.table.name, j.wantedTable())
-	rows, _ := conn.Query(term, otherTablesSQL, own)
+	rows, _ := conn.Query(term, otherTablesSQL, own, j.config.Schema)
 	others, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (other otherTable, err error) {
-		err = row.Scan(&other.schema, &other.name)
+		err = row.Scan(&other.schema, &other.name, &other.moveTo)
 		return other, err
 	})
 	if err != nil && !isUnusable(err) {
@@ -83,10 +85,9 @@ func (j *Job) repairByMoving(other otherTable, election string) string {
 			fmt.Sprintf(moveRowsSQL, other.name, election, j.table.name)
 	}
 
-	schema := pgx.Identifier{j.config.Schema}.Sanitize()
 	return "stop all services that use the old table, give them the new schema too, and run " +
-		fmt.Sprintf(moveTableSQL, attemptsBeside(other.name), schema) + "; " +
-		fmt.Sprintf(moveTableSQL, other.name, schema)
+		fmt.Sprintf(moveTableSQL, attemptsBeside(other.name), other.moveTo) + "; " +
+		fmt.Sprintf(moveTableSQL, other.name, other.moveTo)
 }
 
 // attemptsBeside returns the name of the table of attempts that belongs to a table of due times.

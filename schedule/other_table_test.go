@@ -53,6 +53,9 @@ func (r *replica) awaitRefusal(t *testing.T) (repair string) {
 	}
 
 	_, repair, _ = strings.Cut(r.logs.With(refusal)[0], ", and run ")
+	if strings.Contains(repair, `"`) {
+		t.Errorf("a log would escape the quotes, so nobody could paste this from there: %s", repair)
+	}
 	return repair
 }
 
