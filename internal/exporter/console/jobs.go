@@ -90,7 +90,7 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 	case j.State == jobtable.Paused:
 		Printf(&details, "  paused until %s\n", Time(j.PausedUntil))
 	case j.IsLate:
-		Printf(&details, "  it is due, but no replica runs it: \"leader-exporter check\" says who leads\n")
+		Printf(&details, "  it is due, but no replica runs it: if \"leader-exporter check\" names a leader, read its log\n")
 	case j.MayHang:
 		Printf(&details, "  %s\n", LongRun(j))
 	}
