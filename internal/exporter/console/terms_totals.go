@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"io"
 	"maps"
 	"slices"
 	"time"
@@ -78,9 +77,9 @@ func (s *totals) countBack(t *total, since time.Time, kind status.Kind) {
 	t.begin = since
 }
 
-// print writes a line for each lock. isCut says that there are older terms than those that it has got.
-func (s *totals) print(w io.Writer, isCut bool) error {
-	var lines longTable
+// lines returns a line for each lock. isCut says that there are older terms than those that it has got.
+func (s *totals) lines(isCut bool) *longTable {
+	lines := &longTable{}
 	for _, name := range slices.SortedFunc(maps.Keys(s.locks), lockName.compare) {
 		t := s.locks[name]
 		if !isCut && !s.from.IsZero() {
@@ -102,7 +101,7 @@ func (s *totals) print(w io.Writer, isCut bool) error {
 			t.begin.UTC().Format(time.RFC3339), t.end.UTC().Format(time.RFC3339))
 	}
 
-	return lines.print(w)
+	return lines
 }
 
 func (n lockName) compare(other lockName) int {
