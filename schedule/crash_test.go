@@ -112,7 +112,7 @@ func TestRepeatedRunIsLogged(t *testing.T) {
 			await(t, db, "SELECT count(last_due) = 1 FROM plexsphere_schedule")
 
 			lines := append(first.logs.With(repeats), second.logs.With(repeats)...)
-			want := regexp.MustCompile(`loop=invoices due=2020-01-02.* begun_by=api-1 .*` + cause)
+			want := regexp.MustCompile(`INFO.* loop=invoices due=2020-01-02.* begun_by=api-1 .*` + cause)
 			if len(early) > 0 || len(lines) == 0 || !want.MatchString(lines[0]) {
 				t.Errorf("before the end of the term: %q\nin all: %q", early, lines)
 			}

@@ -63,13 +63,13 @@ func (j *Job) publishTooFar(term context.Context, r row, now time.Time) {
 
 // reportRepeat logs that a run is about to repeat an attempt that had no result. A retry follows the line of a failure.
 func (j *Job) reportRepeat(term context.Context, r row) {
-	level, cause := slog.LevelWarn, "that replica crashed or lost the lock"
+	cause := "that replica crashed or lost the lock"
 	if r.attempt.wasStopped {
-		level, cause = slog.LevelInfo, "that replica stopped or stepped down"
+		cause = "that replica stopped or stepped down"
 	}
 
 	if (r.attempt.isInterrupted || r.attempt.wasStopped) && !j.doneButDue.isFor(r.due) {
-		j.runner.Logger.LogAttrs(term, level, "background job repeats an unfinished run",
+		j.runner.Logger.LogAttrs(term, slog.LevelInfo, "background job repeats an unfinished run",
 			slog.String("loop", j.config.Name), slog.Time("due", j.dueInZone(r)),
 			slog.String("begun_by", r.attempt.replica), slog.Time("begun_at", r.attempt.id.began), slog.String("cause", cause))
 	}
