@@ -116,10 +116,10 @@ func TestNamesCannotControlTheTerminal(t *testing.T) {
 		pgtest.Eventually(t, patience, "terms shows the leader with "+flag, func() (bool, string) {
 			_, table, problem := command(t, "terms", flag)
 			_, rows, _ := strings.Cut(table, "\n")
-			if !strings.Contains(rows, "no leader for") {
+			if !strings.Contains(problem, "no leader for") {
 				return false, problem
 			}
-			requireHarmless(t, strings.Replace(rows, "\n\n", "\n", 1), 2, harmless)
+			requireHarmless(t, rows+strings.TrimPrefix(problem, "\n"), 2, harmless)
 			return true, ""
 		})
 	}

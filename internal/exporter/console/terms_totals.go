@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
@@ -78,8 +79,8 @@ func (s *totals) countBack(t *total, since time.Time, kind status.Kind) {
 }
 
 // lines returns a line for each lock. isCut says that there are older terms than those that it has got.
-func (s *totals) lines(isCut bool) *longTable {
-	lines := &longTable{}
+func (s *totals) lines(isCut bool) string {
+	var lines strings.Builder
 	for _, name := range slices.SortedFunc(maps.Keys(s.locks), lockName.compare) {
 		t := s.locks[name]
 		if !isCut && !s.from.IsZero() {
@@ -93,15 +94,12 @@ func (s *totals) lines(isCut bool) *longTable {
 		if isCut && t.begin.After(s.from) {
 			period = "only from %s to %s, because of --limit"
 		}
-		if len(lines.rows) == 0 {
-			lines.add("\n")
-		}
-		lines.add("Database %s, lock %s, target %s: no leader for %v, unknown for %v, "+period+"\n",
+		Printf(&lines, "Database %s, lock %s, target %s: no leader for %v, unknown for %v, "+period+"\n",
 			name.datname, name.lock, name.target, rounded(t.leaderless), rounded(t.unknown),
 			t.begin.UTC().Format(time.RFC3339), t.end.UTC().Format(time.RFC3339))
 	}
 
-	return lines
+	return lines.String()
 }
 
 func (n lockName) compare(other lockName) int {

@@ -40,14 +40,12 @@ func recentTerms(count int) console.ReadTerms {
 
 // The minute by which the record of b lags is not unknown time.
 func TestEachLockHasItsOwnTotalOverAllPages(t *testing.T) {
-	var out strings.Builder
-	_, err := console.PrintTerms(&out, "table", history.Query{}, recentTerms(3600))
+	printed, err := console.PrintTerms(io.Discard, "table", history.Query{}, recentTerms(3600))
 
-	_, totals, _ := strings.Cut(out.String(), "\n\n")
-	a, b, _ := strings.Cut(totals, "\n")
+	a, b, _ := strings.Cut(printed.Totals, "\n")
 	if err != nil || !strings.Contains(a, "no leader for 10h0m0s, unknown for 0s, from") ||
 		!strings.Contains(b, "no leader for 0s, unknown for 10h0m0s, from") {
-		t.Errorf("%v\n%s", err, totals)
+		t.Errorf("%v\n%s", err, printed.Totals)
 	}
 }
 
