@@ -90,7 +90,9 @@ func TestRepeatedRunIsLogged(t *testing.T) {
 			start := func(name string, work func(context.Context, time.Time) error) *replica {
 				pool := db.Pool(t)
 				election := leader.Config{Pool: pool, Name: name, CheckInterval: 2 * time.Second}
-				return newReplicaWith(t, election, pool, farDaily()).run(t, work)
+				r := newReplicaWith(t, election, pool, farDaily())
+				r.drain = time.Millisecond // the first run ends only when it is cancelled
+				return r.run(t, work)
 			}
 			addDue(t, db, farDaily(), "invoices")
 			execute(t, db, "UPDATE plexsphere_schedule SET next_due = '2020-01-02 12:00Z'")

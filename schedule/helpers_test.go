@@ -90,6 +90,7 @@ type replica struct {
 	elector  *leader.Elector
 	logs     *logtest.Lines
 	registry *prometheus.Registry
+	drain    time.Duration
 	signal   func() // begins a drain
 	stop     func() // drains, and waits for the end
 }
@@ -102,7 +103,7 @@ func newReplica(t *testing.T, pool *pgxpool.Pool, election, spec string) *replic
 // newReplicaWith is newReplica with the configuration of the elector, which may have a pool of its own.
 func newReplicaWith(t *testing.T, election leader.Config, pool *pgxpool.Pool, spec string) *replica {
 	t.Helper()
-	r := &replica{logs: &logtest.Lines{}, registry: prometheus.NewRegistry()}
+	r := &replica{logs: &logtest.Lines{}, registry: prometheus.NewRegistry(), drain: maxWait}
 	election.Logger = slog.New(r.logs)
 	var err error
 	if r.elector, err = leader.New(election); err != nil {
@@ -143,7 +144,7 @@ func (r *replica) run(t *testing.T, work any) *replica {
 func (r *replica) start(t *testing.T, jobs ...*schedule.Job) *replica {
 	t.Helper()
 	signal, cancel := context.WithCancel(t.Context())
-	ctx := r.elector.WithDrain(signal, maxWait)
+	ctx := r.elector.WithDrain(signal, r.drain)
 	var running sync.WaitGroup
 	r.signal, r.stop = cancel, func() { cancel(); running.Wait() }
 	runs := []func(context.Context) error{r.elector.Run}
