@@ -71,6 +71,10 @@ type Config struct {
 	// same backend must still hold the lock, and the server must not have restarted. Otherwise the term has ended. A term
 	// stays open if its lock has a new key now, or if the connection leads to another cluster.
 	Resume []Term
+	// HadLeader reports whether a holder of the lock in the database has led before, as [LockState.HadLeader] of an
+	// earlier Watcher does. It is called by the poll that resumes a term there. Optional. By default, the holder of that
+	// term counts as a leader, unless it is a prepared transaction or its name suggests that it is no replica.
+	HadLeader func(datname, lock string) bool
 	// OnSnapshot is called with each new Snapshot, in order. Optional. The next poll waits until it returns.
 	OnSnapshot func(Snapshot)
 	// Logger receives one line for each change of state, for example when the target goes down. Default: slog.Default().

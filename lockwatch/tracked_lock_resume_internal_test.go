@@ -39,6 +39,12 @@ func TestLedRemembersTheLeaderOfAResumedTerm(t *testing.T) {
 	}
 }
 
+func TestOnePollThatSeesALeaderIsRemembered(t *testing.T) {
+	if state := play(t, &Holder{PID: 1, ApplicationName: "api"}, "failed"); !state.HadLeader() {
+		t.Errorf("Led is %v", state.Led)
+	}
+}
+
 // A name decides only where it decides the verdict on a holder that the polls see.
 func TestResumedHolderLeadsWhereItsNameDoesNotMatter(t *testing.T) {
 	psql := Holder{PID: 1, ApplicationName: "psql"}

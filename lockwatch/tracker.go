@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/plexsphere/leader-exporter/lockkey"
 )
@@ -146,7 +147,20 @@ func (t *lockTracker) updateLock(id lockID, o observation) (changes []Term) {
 		o.holder.Foreign = !isExpected(o.holder.ApplicationName, patterns)
 	}
 
-	return lock.observe(o, t.resume(id, o.server)...)
+	resumed := t.resume(id, o.server)
+	if len(resumed) > 0 && !lock.hadLeader { // the leader may have stopped while no poll saw it
+		lock.hadLeader = t.hadLeaderBefore(lock, resumed)
+	}
+
+	return lock.observe(o, resumed...)
+}
+
+// hadLeaderBefore is [Config.HadLeader] with its default.
+func (t *lockTracker) hadLeaderBefore(lock *trackedLock, resumed []Term) bool {
+	if t.cfg.HadLeader == nil {
+		return slices.ContainsFunc(resumed, lock.mayHaveLed)
+	}
+	return t.cfg.HadLeader(lock.state.Datname, lock.state.Lock)
 }
 
 // updateUnseen updates the locks whose database the poll did not find. It returns the terms that ended with a database.
@@ -241,6 +255,9 @@ func (t *lockTracker) states() []LockState {
 	for i, id := range t.ids() {
 		states[i] = t.locks[id].state
 		states[i].Leadership = t.locks[id].gaps.Leadership
+		if t.locks[id].hadLeader { // the alerts expect a leader only where Led is above zero
+			states[i].Led = max(states[i].Led, time.Millisecond)
+		}
 	}
 	return states
 }

@@ -11,7 +11,7 @@ import (
 func (p *program) watch(ctx context.Context) int {
 	file, err := p.load()
 	if err == nil {
-		err = targets.Watch(ctx, p.targets, file, p.pastLocks(file), console.NewChangePrinter(p.stdout, p.output).Print)
+		err = targets.Watch(ctx, p.targets, file, p.pastLeaders(file), console.NewChangePrinter(p.stdout, p.output).Print)
 	}
 	if err != nil {
 		return p.invalid(err)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/lockwatch"
@@ -47,13 +48,15 @@ func CauseOf(state *lockwatch.LockState) Cause {
 func Presume(term *lockwatch.Term, state *lockwatch.LockState) Cause {
 	holder := &term.Holder
 	isCurrent := state.Holder() != nil && state.Term.ID() == term.ID()
+	name, _, _ := strings.Cut(term.Lock, "/")
+	isElection := term.Key.IsElection() || term.Key.IsZero() && name == "background-leader" // the API has no keys
 
 	switch {
 	case isCurrent && state.Verdict != lockwatch.VerdictSilent: // a silent holder may have led before
 		return CauseOf(state)
 	case holder.PID == 0:
 		return Cause(lockwatch.VerdictPrepared)
-	case !term.Key.IsElection():
+	case !isElection:
 		return ""
 	case holder.IsInteractive() && (holder.Foreign || !state.HasExpectedNames):
 		return Cause(lockwatch.VerdictNoReplica)

@@ -148,13 +148,6 @@ func (s *Store) OpenTerms(target string) (open []lockwatch.Term) {
 	return open
 }
 
-// WasHeld reports whether the Store has a term of the lock in the database.
-func (s *Store) WasHeld(target, datname, lock string) bool {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return len(s.terms.get(lockID{target, datname, lock})) > 0
-}
-
 // put adds or replaces a term, and returns it. The caller holds mu.
 func (s *Store) put(r *record) *record {
 	lock := r.lock.Value()

@@ -34,6 +34,7 @@ type common struct {
 	systemIdentifier int64
 	usename          string
 	foreign, visible bool
+	hasLed           bool // [Entry.hasLed], so that a search need not decode the gaps
 }
 
 func (id ID) recordID() recordID {
@@ -51,7 +52,7 @@ func newRecord(e *Entry) *record {
 		recordID: e.ID().recordID(),
 		common: unique.Make(common{
 			key: e.Key, serverStart: newInstant(e.Server.Started), systemIdentifier: e.Server.SystemIdentifier,
-			usename: h.Usename, foreign: h.Foreign, visible: h.Visible,
+			usename: h.Usename, foreign: h.Foreign, visible: h.Visible, hasLed: e.hasLed(),
 		}),
 		details: newDetails(e), backendStart: newInstant(h.BackendStart),
 		startedAfter: newInstant(e.StartedAfter), lastSeen: newInstant(e.LastSeen), end: newInstant(e.End),

@@ -4,6 +4,7 @@ import (
 	"io"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -14,15 +15,16 @@ import (
 
 // With databases: ["*"], the exporter also sees databases that no replica uses. They must not look like an outage.
 func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
-	state := func(datname string, terms uint64) lockwatch.LockState {
+	state := func(datname string, led time.Duration) lockwatch.LockState {
 		return lockwatch.LockState{
-			Datname: datname, Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree, Terms: terms,
+			Datname: datname, Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree,
+			Leadership: lockwatch.Leadership{Led: led},
 		}
 	}
 	shared := lockwatch.LockState{
 		Datname: "shared", Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree, Holders: 2,
 	}
-	unknown := lockwatch.LockState{Datname: "dropped", Lock: "leader", Terms: 1}
+	unknown := lockwatch.LockState{Datname: "dropped", Lock: "leader", Leadership: lockwatch.Leadership{Led: 1}}
 	for name, tc := range map[string]struct {
 		databases []string
 		states    []lockwatch.LockState
@@ -31,7 +33,7 @@ func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 		"never held": {
 			[]string{"*"}, []lockwatch.LockState{state("app", 0), state("postgres", 0)}, []string{"app", "postgres"},
 		},
-		"held before": {
+		"led before": {
 			[]string{"*"}, []lockwatch.LockState{state("app", 1), state("postgres", 0)}, []string{"app"},
 		},
 		"held by several": {
@@ -59,9 +61,37 @@ func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 	}
 }
 
+// Only a history can tell an idle session from a leader that froze before the first poll.
+func TestHolderThatDoesNotLeadCountsOnlyIfItMayHaveLed(t *testing.T) {
+	never := func(string, string) bool { return false }
+	before := func(datname, _ string) bool { return datname == "other" }
+
+	for name, tc := range map[string]struct {
+		verdict lockwatch.Verdict
+		history func(datname, lock string) bool
+		isShown bool
+	}{
+		"silent, and never led":      {lockwatch.VerdictSilent, never, false},
+		"silent, after a leader":     {lockwatch.VerdictSilent, before, true},
+		"silent, without a history":  {lockwatch.VerdictSilent, nil, true},
+		"waiting, without a history": {lockwatch.VerdictWaiting, nil, true},
+		"psql, without a history":    {lockwatch.VerdictNoReplica, nil, false},
+	} {
+		target := status.Target{Locks: []lockwatch.Lock{{Name: "leader", Databases: []string{"*"}}}, HadLeader: tc.history}
+		locks := target.LockStates(lockwatch.Snapshot{Locks: []lockwatch.LockState{
+			{Datname: "app", Lock: "leader", Known: true, Leadership: lockwatch.Leadership{Led: 1}},
+			{Datname: "other", Lock: "leader", Known: true, Verdict: tc.verdict, Terms: 1, Holders: 1},
+		}})
+		if isShown := len(locks) == 2; isShown != tc.isShown {
+			t.Errorf("%s: %+v, want the other database: %v", name, locks, tc.isShown)
+		}
+	}
+}
+
 func TestTargetThatIsDownNamesItsLastDatabases(t *testing.T) {
 	states := []lockwatch.LockState{
-		{Datname: "app", Lock: "leader", Terms: 1}, {Datname: "postgres", Lock: "leader"}, {Datname: "x", Lock: "other"},
+		{Datname: "app", Lock: "leader", Leadership: lockwatch.Leadership{Led: 1}},
+		{Datname: "postgres", Lock: "leader"}, {Datname: "x", Lock: "other"},
 	}
 	for name, tc := range map[string]struct {
 		databases []string

@@ -2,11 +2,9 @@ package status
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
-	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -78,13 +76,10 @@ func (t Term) Periods() []Period {
 // entry returns as much of the history's entry as a timeline needs.
 func (t Term) entry() history.Entry {
 	e := history.Entry{Gaps: deref(t.Gaps), Term: lockwatch.Term{
-		Start: t.Start, LastSeen: t.LastSeen, End: deref(t.End),
+		Lock: t.Lock, Start: t.Start, LastSeen: t.LastSeen, End: deref(t.End),
 		Holder: lockwatch.Holder{PID: t.PID, ApplicationName: deref(t.ApplicationName), Foreign: t.Foreign},
 	}}
 	if !t.hasRecordedGaps() {
-		if name, _, _ := strings.Cut(t.Lock, "/"); name == "background-leader" { // the API has no keys
-			e.Key = lockkey.BackgroundLeader()
-		}
 		if cause := history.Presume(&e.Term, &lockwatch.LockState{}); cause != "" {
 			length, _ := t.Length()
 			e.Gaps = []history.Gap{{Start: t.Start, End: t.Start.Add(length), Cause: cause}}

@@ -12,8 +12,8 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// Poll polls each target in the file, and returns the state of all locks.
-func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) []status.Lock {
+// Poll polls each target in the file, and returns the state of all locks. hadLeader is nil if there is no history.
+func Poll(ctx context.Context, cfg Config, file config.Config, hadLeader HadLeader) []status.Lock {
 	all := cfg.targets(file)
 	found := make([][]status.Lock, len(all))
 
@@ -23,7 +23,7 @@ func Poll(ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld) 
 			watcher := t.newWatcher(lockwatch.Config{
 				ConnConfig: t.Source.Connector(ctx), Logger: slog.New(slog.DiscardHandler),
 			})
-			found[i] = t.statusTarget(wasHeld).LockStates(pollForVerdict(ctx, watcher))
+			found[i] = t.statusTarget(hadLeader).LockStates(pollForVerdict(ctx, watcher))
 		})
 	}
 	polling.Wait()
@@ -52,7 +52,7 @@ func pollForVerdict(ctx context.Context, watcher *lockwatch.Watcher) lockwatch.S
 // Watch polls the targets in the file until ctx ends. It calls show after each poll, from several goroutines at once.
 // It returns the first error of show.
 func Watch(
-	ctx context.Context, cfg Config, file config.Config, wasHeld WasHeld,
+	ctx context.Context, cfg Config, file config.Config, hadLeader HadLeader,
 	show func(at time.Time, target string, locks []status.Lock) error,
 ) error {
 	watching, cancel := context.WithCancelCause(ctx)
@@ -61,7 +61,7 @@ func Watch(
 	var polling sync.WaitGroup
 	for _, t := range cfg.targets(file) {
 		onSnapshot := func(s lockwatch.Snapshot) {
-			if err := show(s.At, t.Name, t.statusTarget(wasHeld).LockStates(s)); err != nil {
+			if err := show(s.At, t.Name, t.statusTarget(hadLeader).LockStates(s)); err != nil {
 				cancel(err)
 			}
 		}

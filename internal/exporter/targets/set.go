@@ -156,9 +156,11 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 	r.stop = cancel
 
 	logger := s.logger.With(slog.String("target", r.target.Name))
+	hadLeader := r.target.statusTarget(s.history.HadLeader).HadLeader
 	r.watcher = r.target.newWatcher(lockwatch.Config{
 		ConnConfig: r.target.Source.PublicConnector(ctx, logger),
 		Resume:     s.history.OpenTerms(r.target.Name),
+		HadLeader:  hadLeader,
 		OnSnapshot: func(snapshot lockwatch.Snapshot) {
 			s.history.Record(r.target.Name, snapshot)
 			if !r.target.Jobs.Off {
@@ -169,8 +171,7 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 	})
 
 	r.jobs = r.target.newReader(ctx, jobs.Config{
-		Snapshot: r.watcher.Snapshot, WasHeld: r.target.statusTarget(s.history.WasHeld).WasHeld,
-		Slots: s.slots, Logger: logger,
+		Snapshot: r.watcher.Snapshot, WasHeld: hadLeader, Slots: s.slots, Logger: logger,
 	})
 
 	r.run = func() {
@@ -198,7 +199,7 @@ func (s *Set) publish() {
 
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
 		r := s.running[name]
-		t := r.target.statusTarget(s.history.WasHeld)
+		t := r.target.statusTarget(s.history.HadLeader)
 		t.Snapshot = r.watcher.Snapshot
 		targets = append(targets, t)
 		collected = append(collected, collector.Target{Name: t.Name, Labels: t.Labels, Source: r.watcher})

@@ -214,7 +214,7 @@ func TestMissingLeaderInOneOfAllDatabasesStaysVisible(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	locks := Poll(t.Context(), s.cfg, loaded, s.history.WasHeld)
+	locks := Poll(t.Context(), s.cfg, loaded, s.history.HadLeader)
 	if !slices.ContainsFunc(locks, func(l status.Lock) bool { return l.Datname == lost.Name }) {
 		t.Errorf("check omits the database: %+v", locks)
 	}
