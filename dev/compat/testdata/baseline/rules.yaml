@@ -25,7 +25,7 @@ groups:
               or 0 * count_over_time(plexsphere_background_leader[6h]) unless on (deployment, job) plexsphere_background_leader
               # NO_HOLDER: The exporter watches the lock. Not if it reaches the primary and last saw a leader in a database there.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) unless on (deployment, election) (
-                (last_over_time(leader_lock_led[1h]) or last_over_time(leader_lock_held[1h])) == 1
+                last_over_time(leader_lock_led[1h]) == 1
                 and last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
                 and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 1
                 unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[2m10s]) == 1
@@ -156,14 +156,11 @@ groups:
             or last_over_time(leader_lock_led{lock="background-leader"}[2m10s])
               unless on (deployment, instance, target) leader_lock_up
           ) == 0
-          # Only if this database has had a leader, and so has another. An old exporter only counts the holders.
-          and on (deployment, election, datname) (
-            last_over_time(leader_lock_led_seconds_total{lock="background-leader"}[2m10s])
-            or last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
-          ) > 0
+          # Only if this database has had a leader, and so has another.
+          and on (deployment, election, datname)
+            last_over_time(leader_lock_led_seconds_total{lock="background-leader"}[2m10s]) > 0
           and on (deployment, election) count by (deployment, election) (max by (deployment, election, datname) (
             last_over_time(leader_lock_led_seconds_total{lock="background-leader"}[10m])
-            or last_over_time(leader_lock_terms_total{lock="background-leader"}[10m])
           ) > 0) > 1
           unless on (deployment, election) plexsphere_background_leader
           # PLANNED: The downtime is planned, or was within the last 2m.
@@ -639,11 +636,10 @@ groups:
               - last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[2m10s] offset 3m10s)
             )
           ) == 0
-          # The wait begins after the Timeout. Older replicas only say when the pass was due.
-          unless on (deployment, instance, loop) time() - (
-            last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[2m10s])
-            or last_over_time(plexsphere_background_loop_due_timestamp_seconds[2m10s])
-          ) < last_over_time(plexsphere_background_loop_timeout_seconds[2m10s])
+          # The wait begins after the Timeout.
+          unless on (deployment, instance, loop)
+            time() - last_over_time(plexsphere_background_loop_pass_start_timestamp_seconds[2m10s])
+            < last_over_time(plexsphere_background_loop_timeout_seconds[2m10s])
           # This alert begins anew with each pass, so it yields to the two that outlast a change of leader.
           unless on (deployment, loop)
             ALERTS{alertname=~"BackgroundLoopFailing|BackgroundLoopOverdue",alertstate="firing"}
@@ -699,7 +695,7 @@ groups:
     rules:
       # Work keeps failing, according to the replicas or to the exporter. Either one is enough.
       # In short, with the names of the blocks below:
-      #   (LAST_PASS or DATABASE or MOST_PASSES or OLD_LIBRARY) unless PLANNED
+      #   (LAST_PASS or DATABASE or MOST_PASSES) unless PLANNED
       - alert: BackgroundLoopFailing
         expr: |
           (
@@ -720,15 +716,6 @@ groups:
             or sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[5m]))
               > sum by (deployment, loop) (increase(plexsphere_background_loop_ticks_total{result="ok"}[5m]))
             unless on (deployment, loop) last_over_time(plexsphere_background_loop_missed_total[2m10s])
-            # OLD_LIBRARY: A leader without consecutive_failures had a failure within the hour, and no success for 10m.
-            or sum by (deployment, loop) (
-              increase(plexsphere_background_loop_ticks_total{result=~"error|panic"}[1h:1m]) > 0
-              and plexsphere_background_loop_ticks_total
-              unless on (deployment, instance, loop) plexsphere_background_loop_consecutive_failures
-              unless on (deployment, instance, loop) plexsphere_background_loop_due_timestamp_seconds > time()
-              unless on (deployment, instance) max by (deployment, instance) (max_over_time(plexsphere_background_leader[2m10s])) == 0
-            )
-            unless on (deployment, loop) increase(plexsphere_background_loop_ticks_total{result="ok"}[10m]) > 0
           # PLANNED: The downtime is planned.
           ) unless on (deployment) background_leader_planned_downtime == 1
         for: 10m
