@@ -43,7 +43,8 @@ func appendMissing(path string, entries []*record) error {
 	})))
 }
 
-// endLastLine removes an incomplete last line, or adds its line break if nothing else is missing.
+// endLastLine removes a last line that was not written to its end. Any other one gets its line break, even if it is
+// damaged.
 func endLastLine(path string) (err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -63,7 +64,7 @@ func endLastLine(path string) (err error) {
 	}
 
 	last = last[bytes.LastIndexByte(last, '\n')+1:]
-	if _, err := parseLine(last); err != nil && len(last) < maxLine { // a longer one stays as a damaged line
+	if len(last) < maxLine && isTruncated(trim(last)) {
 		return f.Truncate(size - int64(len(last)))
 	}
 

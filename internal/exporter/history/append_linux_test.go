@@ -104,6 +104,60 @@ func TestTermsAreAppendedIfACopyDoesNotFit(t *testing.T) {
 	}
 }
 
+func TestDamagedLineStaysInTheFileUntilItHasACopy(t *testing.T) {
+	leaveRoot(t)
+	for name, obstruct := range map[string]func(t *testing.T, path string){
+		"no room for the history": leaveNoRoomForACopy,
+		"no room for the line":    func(t *testing.T, path string) { leaveNoRoomForACopy(t, path+".damaged") },
+		"a read-only folder":      func(t *testing.T, path string) { protectFolder(t, path) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			path, intact := saved(t, ended(1, 2, 1))
+			typo := withTypo(t, ended(3, 4, 2))
+			write(t, path, append(intact, typo[:len(typo)-1]...)) // an editor can omit the last line break
+			obstruct(t, path)
+
+			s, _ := openStore(t, path)
+			synctest.Wait()
+			s.Record("eu", changed(ended(5, 6, 3)))
+			synctest.Wait()
+
+			must(t, s.Err())
+			appended, _ := history.Read(path)
+			same(t, name+": terms", all(t, appended, history.Query{}), eu(ended(5, 6, 3), ended(1, 2, 1)))
+			same(t, name+": lines with the typo", bytes.Count(read(t, path), []byte(typo)), 1)
+			same(t, name+": copies", copies(t, path), []string(nil))
+
+			must(t, os.Chmod(filepath.Dir(path), 0o700))
+			time.Sleep(25 * time.Hour)
+			synctest.Wait()
+			same(t, name+": terms afterwards", inFile(t, path), eu(ended(5, 6, 3), ended(1, 2, 1)))
+			same(t, name+": copies afterwards", copies(t, path), []string{typo})
+		})
+	}
+}
+
+// While it only appends, the exporter saves a term that has grown once an hour.
+func TestSavingIsAsBeforeOnceThereIsRoomAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path, _ := saved(t, open(1, 1))
+		leaveNoRoomForACopy(t, path)
+		s, logs := openStore(t, path)
+		time.Sleep(25*time.Hour + 10*time.Minute)
+
+		grown := open(1, 1)
+		grown.LastSeen = grown.LastSeen.Add(time.Minute)
+		s.Record("eu", seen(grown))
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		same(t, "terms after a minute", inFile(t, path), eu(grown))
+
+		leaveNoRoomForACopy(t, path)
+		time.Sleep(25 * time.Hour)
+		same(t, "warnings after a second time", len(logs.With("keeps growing")), 2)
+	})
+}
+
 func TestNothingIsAppendedToFormat1(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := copyOfBolt(t)

@@ -10,7 +10,8 @@
 // read the file at any time. If the folder is not writable, the exporter locks the file itself and only appends to it.
 // It also only appends while the volume has no room for a second copy.
 //
-// The exporter drops a damaged line. If most lines are damaged, it leaves the file alone, and saves nothing.
+// When it replaces the file, the exporter moves the lines that it could not read to a file whose name ends in .damaged.
+// If most lines are damaged, it leaves the file alone, and saves nothing.
 //
 // The file can also be a bbolt database, which is format 1. The exporter keeps a copy before it replaces that.
 // If the conversion is interrupted, the file stays as it was.

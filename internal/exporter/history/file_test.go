@@ -61,6 +61,7 @@ func TestIncompleteLastLineIsRepaired(t *testing.T) {
 	}
 	same(t, "terms after the repair", inFile(t, path), eu(ended(5, 6, 3), ended(1, 2, 1)))
 	same(t, "log", logs.With(""), []string(nil))
+	same(t, "copies", copies(t, path), []string(nil))
 }
 
 // An open term adds a line every minute. The file must not grow forever.
@@ -166,6 +167,60 @@ func TestDamagedLineCostsOnlyItself(t *testing.T) {
 			t.Errorf("log %q, want %q", log, line)
 		}
 	}
+}
+
+// withTypo returns a line of a history that has a comma too many.
+func withTypo(t *testing.T, term lockwatch.Term) string {
+	t.Helper()
+	_, line := saved(t, term)
+	return strings.Replace(string(line), ",", ",,", 1)
+}
+
+// copies returns the content of each copy of damaged lines.
+func copies(t *testing.T, path string) (texts []string) {
+	t.Helper()
+	names, err := filepath.Glob(path + ".damaged*")
+	must(t, err)
+	for _, name := range names {
+		texts = append(texts, string(read(t, name)))
+	}
+	return texts
+}
+
+// restart runs an exporter that records these terms, and returns its log.
+func restart(t *testing.T, path string, terms ...lockwatch.Term) string {
+	t.Helper()
+	s, logs := openStore(t, path)
+	s.Record("eu", changed(terms...))
+	must(t, s.Close())
+	return strings.Join(logs.With(""), "\n")
+}
+
+func TestDamagedLinesAreKeptOnceAndCanBeMended(t *testing.T) {
+	path, intact := saved(t, ended(1, 2, 1), ended(3, 4, 2))
+	first := withTypo(t, ended(5, 6, 3))
+	second := strings.Repeat("[", 200_000) + "\n" + strings.TrimSpace(withTypo(t, ended(7, 8, 4)))
+
+	for range 2 { // as if the first exporter was killed before it could replace the file
+		write(t, path, append([]byte(first), intact...))
+		if log := restart(t, path); !strings.Contains(log, "history.damaged") {
+			t.Errorf("the log does not name the copy: %s", log)
+		}
+	}
+	same(t, "log of the next start", restart(t, path), "")
+	same(t, "copies", copies(t, path), []string{first})
+
+	info, err := os.Stat(path + ".damaged")
+	must(t, err)
+	same(t, "permissions", info.Mode().Perm(), os.FileMode(0o600))
+
+	write(t, path, append(read(t, path), second...)) // half of the lines, which is not most of them
+	restart(t, path)
+	same(t, "copies after a second time", copies(t, path), []string{first, second})
+
+	write(t, path, append(read(t, path), strings.Replace(first, ",,", ",", 1)...))
+	same(t, "log after the mend", restart(t, path), "")
+	same(t, "terms", inFile(t, path), eu(ended(5, 6, 3), ended(3, 4, 2), ended(1, 2, 1)))
 }
 
 // During a rollout, the old exporter still uses the file. The new one reads its terms, keeps its own in memory, and

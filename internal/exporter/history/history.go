@@ -57,6 +57,7 @@ type Store struct {
 	disk        sync.Mutex    // guards the file and the fields below
 	loaded      chan struct{} // closed and set to nil when the file has been read
 	lock        fileLock
+	hasDamage   bool      // the file has lines that could not be read, so memory lacks them
 	appendsLeft int       // number of lines that can be appended before the file must be replaced
 	replacedAt  time.Time // when the file was last replaced
 }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 )
@@ -38,7 +39,7 @@ func (l *fileLock) take(path string) error {
 }
 
 // replace replaces the history, which stays locked.
-func (l *fileLock) replace(path string, entries []*record) (err error) {
+func (l *fileLock) replace(path string, write func(io.Writer) error) (err error) {
 	if l.beside == nil {
 		l.beside, err = openLocked(path + ".lock")
 		if err != nil {
@@ -46,7 +47,7 @@ func (l *fileLock) replace(path string, entries []*record) (err error) {
 		}
 	}
 
-	err = replaceFile(path, lines(entries))
+	err = replaceFile(path, write)
 	if err == nil {
 		_ = l.itself.Close() // frees the space of the previous file
 		l.itself = nil

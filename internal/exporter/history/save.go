@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"slices"
@@ -148,7 +149,7 @@ func (s *Store) writeAll(entries []*record) error {
 
 	original, err := keepOriginal(s.cfg.Path)
 	if err == nil {
-		err = s.lock.replace(s.cfg.Path, entries)
+		err = s.replace(entries)
 	}
 
 	switch {
@@ -164,6 +165,29 @@ func (s *Store) writeAll(entries []*record) error {
 
 	s.appendsOnly.Store(false)
 	return err
+}
+
+// replace replaces the file, but only once its damaged lines have a copy. That copy comes last, so that it takes no
+// room from a file that has to grow instead.
+func (s *Store) replace(entries []*record) error {
+	var damaged string
+	err := s.lock.replace(s.cfg.Path, func(w io.Writer) (err error) {
+		err = lines(entries)(w)
+		if err == nil && s.hasDamage {
+			damaged, err = keepDamaged(s.cfg.Path)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	s.hasDamage = false
+	if damaged != "" {
+		s.cfg.Logger.InfoContext(context.Background(), "damaged lines of the history moved",
+			slog.String("file", s.cfg.Path), slog.String("to", damaged))
+	}
+	return nil
 }
 
 // appendInstead appends what the file lacks, and warns once that the file can no longer shrink.
@@ -208,6 +232,7 @@ func (s *Store) load() error {
 	}
 
 	if err == nil && IsSkipped(readErr) {
+		s.hasDamage = true
 		s.cfg.Logger.WarnContext(context.Background(), "history has damaged lines, keeping all others",
 			slog.String("file", s.cfg.Path), slog.Any("error", readErr))
 		return nil
