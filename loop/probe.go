@@ -9,7 +9,8 @@ import (
 // none. On a standby, it returns nil from the next tick on, or from the end of the term with Config.AtTermStart. A pass
 // that ended because leadership was lost does not change the result.
 //
-// Ready never blocks and ignores ctx, which is there to match the signature of other probes.
+// Ready never blocks and ignores ctx, which is there to match the signature of other probes. The error of a pass
+// can contain secrets, so do not serve its text.
 func (t *Ticker) Ready(context.Context) error { return t.probe.get() }
 
 // probe has the error that Ready returns.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 	"unicode/utf8"
+
+	"github.com/plexsphere/leader-exporter/internal/readiness"
 )
 
 // Supervisor runs workers and restarts those that fail. Create one with [New].
@@ -179,6 +181,8 @@ func (s *Supervisor) aliveWorkers() (names []string) {
 // Ready is a readiness probe. It returns an error that names each exhausted worker with its last failure, or nil if
 // there is none. An exhausted worker is reported until it recovers; see Config.RetryExhausted. Ready never blocks and
 // ignores ctx, which is there to match the signature of other probes.
+//
+// The error contains those of the workers. They can contain secrets, so do not serve its text.
 func (s *Supervisor) Ready(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,8 +190,9 @@ func (s *Supervisor) Ready(context.Context) error {
 	var failures []error
 	for _, w := range s.workers {
 		if w.health == exhausted && !w.staysReady {
-			failures = append(failures, fmt.Errorf("worker %q has exhausted its budget of %d restarts within %v: %w",
-				w.name, s.config.Restarts, s.config.Window, w.lastFailure))
+			summary := fmt.Sprintf("worker %q has exhausted its budget of %d restarts within %v",
+				w.name, s.config.Restarts, s.config.Window)
+			failures = append(failures, &readiness.ExhaustedError{Summary: summary, Cause: w.lastFailure})
 		}
 	}
 	return errors.Join(failures...)

@@ -19,16 +19,14 @@ func TestLoopThatFailsIsVisibleAndOthersContinue(t *testing.T) {
 		loop     = "actions-timeout"
 		failed   = `level=WARN msg="background loop tick failed" loop=actions-timeout error="broken on purpose"`
 		panicked = `level=ERROR msg="background loop tick panicked" loop=actions-timeout panic="%s" stack="%s `
-		probe    = `plexsphere: background loop "actions-timeout": tick panicked: `
+		probe    = "failing, see the log"
 	)
 	stack := strings.Fields(string(debug.Stack()))[0] // how a stack trace begins
 	for way, tc := range map[string]struct{ probe, line, result string }{
-		"error": {"broken on purpose", failed, "error"},
-		"panic": {probe + "broken on purpose", fmt.Sprintf(panicked, "broken on purpose", stack), "panic"},
-		"goexit": {
-			probe + "runtime.Goexit was called", fmt.Sprintf(panicked, "runtime.Goexit was called", stack), "panic",
-		},
-		"hang": {},
+		"error":  {probe, failed, "error"},
+		"panic":  {probe, fmt.Sprintf(panicked, "broken on purpose", stack), "panic"},
+		"goexit": {probe, fmt.Sprintf(panicked, "runtime.Goexit was called", stack), "panic"},
+		"hang":   {},
 	} {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
@@ -74,7 +72,7 @@ func TestExhaustedLoopIsNamedAndStepsDown(t *testing.T) {
 	first.await(t, "the worker is exhausted", func() bool {
 		status, answer := first.readiness(t)
 		return status == http.StatusServiceUnavailable && answer.Probes["workers"].Error ==
-			`worker "sse-relay" has exhausted its budget of 3 restarts within 10m0s: broken on purpose`
+			`worker "sse-relay" has exhausted its budget of 3 restarts within 10m0s, see the log`
 	})
 	for metric, want := range map[string]float64{
 		"plexsphere_worker_up": 0, "plexsphere_worker_restarts_total": 3, "plexsphere_worker_exhausted": 1,

@@ -323,7 +323,7 @@ func TestBootPassKeepsTheReplicaUnready(t *testing.T) {
 	})
 }
 
-// A boot pass has a time limit. The loop's probe then reports the timeout.
+// A boot pass has a time limit. The loop's probe then fails, and the log has the timeout.
 func TestBootPassTimesOut(t *testing.T) {
 	t.Parallel()
 	db, _ := prepare(t, "BEGIN", "LOCK TABLE invitations")
@@ -332,7 +332,8 @@ func TestBootPassTimesOut(t *testing.T) {
 	r.await(t, "it has booted", func() bool {
 		_, answer := r.readiness(t)
 		_, boots := answer.Probes[replica.Booting]
-		return !boots && strings.Contains(answer.Probes["invitations-expire"].Error, context.DeadlineExceeded.Error())
+		return !boots && answer.Probes["invitations-expire"].Error != "" &&
+			strings.Contains(r.log.String(), context.DeadlineExceeded.Error())
 	})
 	if n := r.count(t, "plexsphere_worker_up.* 1"); n != len(workers()) {
 		t.Errorf("%d workers run in a replica that has booted, want %d", n, len(workers()))

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/plexsphere/leader-exporter/internal/readiness"
 )
 
 // stopTimeout limits the step-down when the replica stops, and then the open requests.
@@ -23,7 +25,7 @@ type Readiness struct {
 	Probes map[string]Probe `json:"probes"`
 }
 
-// Probe is the result of one probe.
+// Probe is the result of one probe. Error says what fails, but only the log has the error of the work.
 type Probe struct {
 	OK    bool   `json:"ok"`
 	Error string `json:"error,omitempty"`
@@ -96,14 +98,16 @@ func (rt *Runtime) routes(running context.Context) http.Handler {
 	return mux
 }
 
-// probes returns the result of each probe. The Runner's probe "background" is called Booting here, and is listed only
-// while it fails.
+// probes returns the result of each probe, without the errors of the work. The Runner's probe "background" is called
+// Booting here, and is listed only while it fails.
 func (rt *Runtime) probes(ctx context.Context) map[string]error {
 	if rt.bg == nil {
 		return map[string]error{"workers": nil}
 	}
 	results := rt.exited.Probes(ctx)
 	maps.Copy(results, rt.bg.Probes(ctx))
+	results = readiness.Redact(results)
+
 	if err := results["background"]; err != nil {
 		results[Booting] = err
 	} else if !rt.ready.Load() {

@@ -31,9 +31,11 @@ func TestReadyzFollowsTheReadinessTable(t *testing.T) {
 	exec(t, admin, breaks)
 	expect(leader, "leader, last tick failed", http.StatusServiceUnavailable)
 	_, answer := leader.readiness(t)
-	got := answer.Probes["invitations-expire"].Error
-	if !strings.HasPrefix(got, prefix) || !strings.HasSuffix(got, undefinedColumn) {
-		t.Errorf("probe %q, want %q and an error with %s", got, prefix, undefinedColumn)
+	if got := answer.Probes["invitations-expire"].Error; got != "failing, see the log" {
+		t.Errorf("the probe serves %q", got)
+	}
+	if log := leader.log.String(); !strings.Contains(log, prefix) || !strings.Contains(log, undefinedColumn) {
+		t.Errorf("want %q and an error with %s in the log:\n%s", prefix, undefinedColumn, log)
 	}
 	if !answer.Probes["approvals-expire"].OK || !answer.Probes["workers"].OK {
 		t.Errorf("other probes fail too: %v", answer.Probes)
