@@ -11,10 +11,13 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 	"gopkg.in/yaml.v3"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/config"
 )
 
 // login keeps the port closed if the web configuration loses its users. The toolkit reads that file for each request,
-// and lets everybody in while it is empty, as it is for a moment whenever a program rewrites it in place.
+// and lets everybody in while it is empty, as it is for a moment whenever a program rewrites it in place. It
+// also ignores the users in a second YAML document.
 type login struct {
 	next   http.Handler
 	path   string
@@ -22,6 +25,7 @@ type login struct {
 
 	isRequired atomic.Bool // the file has had a user, or has required a client certificate
 	isLost     atomic.Bool // the loss has been logged
+	isInvalid  atomic.Bool // the second document has been logged
 
 	comparing sync.Mutex // bcrypt is expensive
 	accepted  sync.Map   // the digests of right passwords, each with its hash
@@ -41,6 +45,12 @@ func keepLogin(next http.Handler, flags Flags, logger *slog.Logger) http.Handler
 // ServeHTTP implements [http.Handler].
 func (l *login) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	text, _ := os.ReadFile(l.path) // a missing file has no users
+	if err := config.CheckOneDocument(string(text)); err != nil {
+		l.refuseInvalid(w, r, err)
+		return
+	}
+	l.isInvalid.Store(false)
+
 	hashes := l.users(text)
 	hasCertificate := r.TLS != nil && len(r.TLS.VerifiedChains) > 0
 
@@ -60,6 +70,15 @@ func (l *login) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		l.isLost.Store(false)
 		l.next.ServeHTTP(w, r)
 	}
+}
+
+// refuseInvalid lets nobody in, because the ignored part of the file may be meant to keep this client out.
+func (l *login) refuseInvalid(w http.ResponseWriter, r *http.Request, err error) {
+	if !l.isInvalid.Swap(true) {
+		l.logger.ErrorContext(r.Context(), "the web configuration is invalid",
+			slog.String("file", l.path), slog.Any("error", err))
+	}
+	http.Error(w, "the exporter's web configuration is invalid", http.StatusServiceUnavailable)
 }
 
 // users returns the hash of each user's password, and remembers if the file requires a login.
