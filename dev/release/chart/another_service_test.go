@@ -18,12 +18,12 @@ import (
 func (c cluster) testAnotherService(t *testing.T) {
 	_, page := manual.Page(t, "a copy of the PodMonitor")
 	steps := instructions{t, strings.Join(strings.Fields(page), " ")}
-	values := read(t, deploy+"/helm/examples/prometheus-operator.yaml")
+	values := strings.ReplaceAll(steps.within(installBlock(t), `(?s)\nimage: .*?\n(.*)EOF`), `\$`, "$") + alertValues(t)
 	monitor := read(t, manifests+"replicas.podmonitor.yaml")
 	program, api, billing := buildExporter(t), pgtest.Database(t), pgtest.Database(t)
 	secrets := map[string]map[string]string{
-		"leader-exporter":                   {"dsn": api.DSN},
-		steps.find("a new Secret, `(.*?)`"): {steps.find("under the key `(.*?)`"): billing.DSN},
+		"leader-exporter": {"dsn": api.DSN},
+		steps.find(`a new Secret: .*? generic (\S+)`): {steps.find(`a new Secret: .*?--from-literal=(\w+)`): billing.DSN},
 	}
 
 	var jobs []fields
@@ -40,7 +40,7 @@ func (c cluster) testAnotherService(t *testing.T) {
 		c.install(t, chart, "--values="+write(t, setup.values))
 		c.run(t, "kubectl", "create", "--filename="+write(t, setup.monitor))
 
-		c.install(t, chart, "--values="+write(t, steps.addTarget(setup.values)))
+		c.install(t, chart, "--values="+write(t, addTarget(t, setup.values)))
 		c.run(t, "kubectl", "create", "--filename="+write(t, steps.copyMonitor(setup.monitor)))
 
 		jobs = append(jobs, c.exporterJobWith(t, program, secrets))
@@ -77,23 +77,29 @@ type instructions struct {
 // find returns the pattern's group.
 func (s instructions) find(pattern string) string {
 	s.t.Helper()
-	match := regexp.MustCompile(pattern).FindStringSubmatch(s.text)
+	return s.within(s.text, pattern)
+}
+
+// within is find for a block of the page.
+func (s instructions) within(block, pattern string) string {
+	s.t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(block)
 	if match == nil {
 		s.t.Fatalf("the manual lacks %s", pattern)
 	}
 	return match[1]
 }
 
-// addTarget returns the values with a second target and its Secret.
-func (s instructions) addTarget(values string) string {
+// addTarget returns the values with a second target and its Secret. The target gets the prefix of the first one.
+func addTarget(t *testing.T, values string) string {
+	t.Helper()
 	first := regexp.MustCompile(`(?m)^    - name: .*\n(      .*\n)+`).FindString(values)
-	second := strings.NewReplacer(
-		"name: default", s.find("`(name: .*?)`"),
-		"dsn_file: /run/secrets/leader-exporter/dsn", s.find("`(dsn_file: .*?)`"),
-		"/api", s.find("end its `deployment` with `(.*?)`"),
-	).Replace(first)
+	prefix := regexp.MustCompile(`deployment: ".*/`).FindString(first)
 
-	return strings.Replace(values, first, first+second, 1) + s.find("`(secrets: .*?)`")
+	second := strings.TrimRight(manual.Block(t, "yaml", "/run/secrets/billing/dsn"), " ")
+	second = strings.Replace(second, `deployment: "$(POD_NAMESPACE)/`, prefix, 1)
+
+	return strings.NewReplacer(first, first+second, "[leader-exporter]", "[leader-exporter, billing]").Replace(values)
 }
 
 // copyMonitor renames the service in each field that the step names.

@@ -215,7 +215,7 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"--set=prometheusRule.interval=soon":      "at '/prometheusRule/interval'",
 		"--set=prometheusRule.interval=0s":        "0s is not a duration between 1ms and 1h",
 		"--set=prometheusRule.scrapeInterval=3m":  "3m is not a duration between 1ms and 2m",
-		"--set=prometheusRule.file=rules.yaml":    "with --set-file",
+		"--set=prometheusRule.file=rules.yaml":    `below "file: |"`,
 		"--set=prometheusRule.runbookUrl=wiki":    "at '/prometheusRule/runbookUrl'",
 
 		`--set-json=serviceMonitor={"enabled":true,"interval":"5s","scrapeTimeout":"10s"}`: "10s is longer than",

@@ -33,6 +33,10 @@ func TestOnAPIServer(t *testing.T) {
 		"several namespaces": c.testNamespaces,
 		"another service":    c.testAnotherService,
 		"second install":     c.testSecondInstall,
+		"values file":        c.testValuesFile,
+		"values from Helm":   c.testValuesFromHelm,
+		"readme":             c.testReadme,
+		"route for work":     c.testRouteForWork,
 		"unknown fields":     c.testUnknownFields,
 		"test alert":         c.testTestAlert,
 	} {

@@ -19,8 +19,8 @@ func (c cluster) testSecondInstall(t *testing.T) {
 	const helmCommand = `(helm [a-z -]+?) leader-exporter `
 	install := func(s instructions) string { return s.find(helmCommand) + " leader-exporter " + chart + " -f" }
 	plain := func(file string) string { return steps.find("`(kubectl [^`]*) " + file + "`") }
-	monitor := steps.find("Copy \\[the PodMonitor.*?`(kubectl \\w+)`") + " -f"
-	route := steps.find("`(kubectl \\w+)` \\[this AlertmanagerConfig") + " -f"
+	monitor := steps.find("`(kubectl \\w+ -f) podmonitor.yaml`")
+	route := steps.find("`(kubectl \\w+ -f) route.yaml`")
 
 	// The second team changes something in each file, but not the name of an object.
 	secondTeam := strings.NewReplacer(

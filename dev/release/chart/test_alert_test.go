@@ -3,6 +3,8 @@ package chart_test
 import (
 	"os"
 	"os/exec"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
@@ -26,4 +28,17 @@ func (c cluster) testTestAlert(t *testing.T) {
 		t.Errorf("the rule's alerts are %q", got)
 	}
 	c.run(t, "kubectl", "delete", "prometheusrule", "background-leader-test")
+}
+
+// The manual's route for failing work fits into the AlertmanagerConfig.
+func (c cluster) testRouteForWork(t *testing.T) {
+	const routes = "\n    routes:\n"
+	route := regexp.MustCompile(`(?m)^`).ReplaceAllString(manual.Block(t, "yaml", "matchType"), "      ")
+	config := strings.Replace(read(t, alertmanagerConfig), routes, routes+route+"\n", 1)
+
+	got := c.in(t, "route-for-work").run(t, "kubectl", "create", "--filename="+write(t, config),
+		"--output=jsonpath={.spec.route.routes[0].matchers[*].name}")
+	if got != "alertname deployment" {
+		t.Errorf("the first route matches %q", got)
+	}
 }

@@ -4,7 +4,7 @@
 {{- $file := fromYaml $text }}
 {{- $groups := ($file.spec | default $file).groups }}
 {{- if or (not $groups) (and $file.apiVersion (not $file.spec)) }}
-{{- fail "prometheusRule.file: not a rule file for Prometheus; pass the output of leader-exporter rules with --set-file" }}
+{{- fail "prometheusRule.file: not a rule file for Prometheus; paste the output of leader-exporter rules into your values file, indented below \"file: |\"" }}
 {{- end }}
 {{- /* The comment at the top of a generated file names its labels. */}}
 {{- $groupBy := list }}
