@@ -1,6 +1,7 @@
 package alerts_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"text/template"
@@ -52,6 +53,31 @@ func TestGrafanaCanFillInTheTexts(t *testing.T) {
 				!strings.Contains(out.String(), "in database shop of deployment prod.") {
 				t.Errorf("%s does not name the database: %s", name, &out)
 			}
+		}
+	}
+}
+
+func TestGrafanaFileStatesTheSettingsOfTheRoute(t *testing.T) {
+	type route struct {
+		GroupBy        []string `yaml:"group_by"`
+		GroupInterval  string   `yaml:"group_interval"`
+		RepeatInterval string   `yaml:"repeat_interval"`
+		Routes         []route
+	}
+	var example struct{ Route route }
+	decodeFile(t, exampleConfig, &example)
+	ours := example.Route.Routes[0]
+	intervals := fmt.Sprintf("group interval to %s and the repeat interval to %s.",
+		ours.Routes[0].GroupInterval, ours.Routes[0].RepeatInterval)
+
+	for labels, groupBy := range map[string][]string{
+		strings.Join(ours.GroupBy, ", "): nil,
+		"app, cluster, election":         {"app", "cluster"},
+	} {
+		content := mustRules(t, alerts.Params{Format: alerts.FormatGrafana, DataSourceUID: "prom", GroupBy: groupBy})
+		head, _, _ := strings.Cut(content, "apiVersion:")
+		if !strings.Contains(head, "group by: "+labels+"\n") || !strings.Contains(head, intervals) {
+			t.Errorf("want %q and %q in\n%s", labels, intervals, head)
 		}
 	}
 }
