@@ -17,8 +17,9 @@ func TestTicketSaysWhereTheJobIs(t *testing.T) {
 	const (
 		name    = "a\"} or up{b=\"\\ %d `{{ . }}`"
 		prefix  = "plexsphere_background_loop_"
-		overdue = "has been overdue. A due time has passed, and no successful pass is recorded for it."
-		leader  = `namespace="a",env="prod",instance="api-1"`
+		overdue = "has been overdue. Either a due time has passed without a recorded success, " +
+			"or the next one is later than the job's schedule allows."
+		leader = `namespace="a",env="prod",instance="api-1"`
 	)
 	ofJob := fmt.Sprintf(`namespace="a",env="prod",loop=%q`, name)
 	input := func(metric, labels string, value int) string {

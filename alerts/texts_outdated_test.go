@@ -104,7 +104,7 @@ func TestTextsIgnoreWhatIsOverWithoutStalenessMarkers(t *testing.T) {
 			"a new verdict and a removed job", overdue,
 			up("x", always) + job("a", "overdue", always) + job("b", "ok", formerly) + job("b", "paused", since) +
 				job("c", "ok", formerly),
-			"for it. In database app, schema a, the exporter calls the job overdue. " +
+			"allows. In database app, schema a, the exporter calls the job overdue. " +
 				"In database app, schema b, the exporter calls the job paused.",
 		},
 	} {
