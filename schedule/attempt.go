@@ -190,13 +190,13 @@ func (j *Job) insertAttempt(ctx context.Context, tx pgx.Tx, r row) (id attemptID
 		newError = new(last.crashError())
 	}
 
-	err = tx.QueryRow(ctx, fmt.Sprintf(beginSQL, j.attempts().name), t.Election, j.config.Name, r.due,
+	err = tx.QueryRow(ctx, fmt.Sprintf(beginSQL, j.attempts().name), t.Election, j.config.Name, toColumn(r.due),
 		jobtable.Shorten(t.Replica), t.Fence, last.failures, last.interruptions, newError, last.isInterrupted).
 		Scan(&id.began)
 	if err != nil {
 		return id, err
 	}
 
-	err = tx.QueryRow(ctx, fmt.Sprintf(stillDueSQL, j.table.name), t.Election, j.config.Name, r.due).Scan()
+	err = tx.QueryRow(ctx, fmt.Sprintf(stillDueSQL, j.table.name), t.Election, j.config.Name, toColumn(r.due)).Scan()
 	return id, err
 }

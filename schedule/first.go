@@ -48,7 +48,7 @@ func (j *Job) hasRow(ctx context.Context) bool {
 	const limit = 10 * time.Second
 
 	var found bool
-	_, _ = try(ctx, j.bypass(), limit, unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
+	_, _ = j.try(ctx, j.bypass(), limit, unguarded(func(ctx context.Context, conn *pgxpool.Conn) (err error) {
 		found, err = j.lookUpRow(ctx, conn)
 		return err
 	}))

@@ -53,7 +53,21 @@ func RunNow(ctx context.Context, db DB, job Ref) error {
 			return err
 		}
 
-		return o.exec(ctx, `UPDATE %s SET next_due = least(next_due, clock_timestamp())`, o.tables.DueTimes)
+		due := o.now
+		if o.due.Before(due) {
+			due = o.due
+		}
+
+		stored, err := o.setDue(ctx, due, 0)
+		if err != nil {
+			return err
+		}
+
+		// An extra run has no exact time, so the table may round it, but not to the time of the last run.
+		if isRounded(due, stored.due) && !stored.due.Equal(stored.lastDue) {
+			return nil
+		}
+		return checkStored(o.tables.DueTimes, due, stored.due)
 	})
 }
 
@@ -79,7 +93,12 @@ func Skip(ctx context.Context, db DB, job Ref) (next time.Time, err error) {
 		covered := later(o.now, meant)
 		next = c.Next(covered)
 		skipped := 1 + c.Count(meant, covered)
-		return o.exec(ctx, `UPDATE %s SET next_due = $3, missed = missed + $4`, o.tables.DueTimes, next, skipped)
+
+		stored, err := o.setDue(ctx, next, skipped)
+		if err != nil {
+			return err
+		}
+		return checkStored(o.tables.DueTimes, next, stored.due)
 	})
 	if err != nil {
 		return time.Time{}, err
@@ -98,7 +117,11 @@ func Pause(ctx context.Context, db DB, job Ref, d time.Duration) (until time.Tim
 
 	err = operate(ctx, db, verbPause, job, func(o *operation) error {
 		until = o.now.Add(d).Truncate(time.Microsecond)
-		return o.setPause(ctx, `$3`, until)
+		stored, err := o.setPause(ctx, `$3`, until)
+		if err != nil || isRounded(until, stored) {
+			return err
+		}
+		return checkStored(o.tables.DueTimes, until, stored)
 	})
 	if err != nil {
 		return time.Time{}, err
@@ -110,7 +133,8 @@ func Pause(ctx context.Context, db DB, job Ref, d time.Duration) (until time.Tim
 func Resume(ctx context.Context, db DB, job Ref) error {
 	return operate(ctx, db, verbResume, job, func(o *operation) error {
 		// The end of the pause stays in the row, so that the job does not count as overdue at once.
-		return o.setPause(ctx, `CASE WHEN paused_until > $3 THEN $3 ELSE paused_until END`, o.now)
+		_, err := o.setPause(ctx, `CASE WHEN paused_until > $3 THEN $3 ELSE paused_until END`, o.now)
+		return err
 	})
 }
 
@@ -122,12 +146,12 @@ func Remove(ctx context.Context, db DB, job Ref) error {
 			return err
 		}
 
-		if err := o.exec(ctx, `DELETE FROM %s`, o.tables.DueTimes); err != nil {
+		if err := o.deleteFrom(ctx, o.tables.DueTimes); err != nil {
 			return err
 		}
 		if !o.hasAttempts() {
 			return nil
 		}
-		return o.exec(ctx, `DELETE FROM %s`, o.tables.Attempts)
+		return o.deleteFrom(ctx, o.tables.Attempts)
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -81,16 +80,11 @@ func (j *Job) refuseFreshStart(term context.Context, conn *pgxpool.Conn) error {
 func (j *Job) repairByMoving(other otherTable, election string) string {
 	if j.table.isFound() {
 		return "stop this election's replicas that use the old table, and run " +
-			fmt.Sprintf(moveRowsSQL, attemptsBeside(other.name), election, attemptsBeside(j.table.name)) + "; " +
+			fmt.Sprintf(moveRowsSQL, jobtable.AttemptsBeside(other.name), election, jobtable.AttemptsBeside(j.table.name)) + "; " +
 			fmt.Sprintf(moveRowsSQL, other.name, election, j.table.name)
 	}
 
 	return "stop all services that use the old table, give them the new schema too, and run " +
-		fmt.Sprintf(moveTableSQL, attemptsBeside(other.name), other.moveTo) + "; " +
+		fmt.Sprintf(moveTableSQL, jobtable.AttemptsBeside(other.name), other.moveTo) + "; " +
 		fmt.Sprintf(moveTableSQL, other.name, other.moveTo)
-}
-
-// attemptsBeside returns the name of the table of attempts that belongs to a table of due times.
-func attemptsBeside(dueTimes string) string {
-	return strings.TrimSuffix(dueTimes, jobtable.DueTimes) + jobtable.Attempts
 }

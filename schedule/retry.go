@@ -53,20 +53,20 @@ func (l *answerLimit) restart(length time.Duration) { l.timer.Reset(length) }
 // a slow database. So a short limit gets rid of the first, and only the longest one is a failure.
 func (j *Job) retryOnTimeout(term context.Context, conns lender, send exchange) error {
 	for limit := j.firstLimit(term); limit < maxLimit; limit *= 2 {
-		mayRepeat, err := try(term, conns, limit, send)
+		mayRepeat, err := j.try(term, conns, limit, send)
 		if !mayRepeat || term.Err() != nil {
 			return err
 		}
 	}
 
-	_, err := try(term, conns, maxLimit, send)
+	_, err := j.try(term, conns, maxLimit, send)
 	return err
 }
 
 // try makes one exchange, and is the only way in which a job gets a connection. The limit begins when the connection
 // is there, because pgx closes one whose context ends during a statement. An exchange may be repeated if it got no
-// answer before any work.
-func try(term context.Context, conns lender, length time.Duration, send exchange) (mayRepeat bool, _ error) {
+// answer before any work, or if it was prepared for a type that the table no longer has.
+func (j *Job) try(term context.Context, conns lender, length time.Duration, send exchange) (mayRepeat bool, _ error) {
 	conn, err := conns.AcquireWithin(term, length)
 	if err != nil {
 		termctx.From(term).NoteFailure()
@@ -82,6 +82,10 @@ func try(term context.Context, conns lender, length time.Duration, send exchange
 	switch {
 	case err == nil, limit.wasLifted:
 		return false, err
+	case hasTypeChanged(err):
+		// Other prepared statements would not fail, but go on converting their arguments to the old type.
+		j.config.Pool.Reset()
+		return true, err
 	case errors.Is(context.Cause(ctx), poolqueue.ErrNoAnswer):
 		return true, fmt.Errorf("%w: %w", err, poolqueue.ErrNoAnswer)
 	default:

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/plexsphere/leader-exporter/internal/jobtable"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -50,7 +51,7 @@ func (j *Job) sharedCache(term context.Context) *rowCache {
 	}
 
 	fresh := &rowCache{
-		attempts: attemptTable{name: attemptsBeside(j.table.name), searching: newLock()},
+		attempts: attemptTable{name: jobtable.AttemptsBeside(j.table.name), searching: newLock()},
 		viewing:  newLock(),
 	}
 	return shared(term, key{j.config.Pool, j.table.name}, fresh)
@@ -74,7 +75,7 @@ func (c *rowCache) currentView(term context.Context, j *Job) view {
 
 	// A try that gets no connection counts too. No error is reported, because each job meets it when it reads its row.
 	c.latest = view{began: time.Now()}
-	_, _ = try(term, j.bypass(), j.firstLimit(term), unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
+	_, _ = j.try(term, j.bypass(), j.firstLimit(term), unguarded(func(ctx context.Context, conn *pgxpool.Conn) error {
 		c.latest = c.readView(ctx, conn, j.table.name)
 		return nil
 	}))

@@ -76,6 +76,9 @@ func (t Tables) readAttempts(ctx context.Context, conn *pgconn.PgConn, withError
 	if err != nil {
 		return nil, err
 	}
+	if err := t.checkZones(records, "due", "began", "ended", "error_at", "paused_until"); err != nil {
+		return nil, err
+	}
 
 	for _, r := range records {
 		attempts[jobID{election: r.text("election"), name: r.text("name")}] = parseAttempt(r)
@@ -107,6 +110,9 @@ func (t Tables) readDueTimes(ctx context.Context, conn *pgconn.PgConn) ([]Job, e
 	columns := []string{"election", "name", "spec", "zone", "next_due", "last_due", "last_success", "missed"}
 	records, err := copyOut(ctx, conn, t.DueTimes, columns)
 	if err != nil {
+		return nil, err
+	}
+	if err := t.checkZones(records, "next_due", "last_due", "last_success"); err != nil {
 		return nil, err
 	}
 
