@@ -27,10 +27,13 @@ const (
 			AND (other.relowner OPERATOR(pg_catalog.=) own.relowner
 				OR pg_catalog.pg_get_userbyid(other.relowner) OPERATOR(pg_catalog.=) current_user)`
 
-	// Operators run these statements, so each must fit on one line of the log.
+	// Operators run these statements, so each must fit on one line of the log. Either schema can lack its table of
+	// attempts. A new one needs the grant, or the job would run without it, and so ignore its pause.
 	moveTableSQL = `ALTER TABLE IF EXISTS %s SET SCHEMA %s`
-	moveRowsSQL  = `WITH moved AS (DELETE FROM %s WHERE election = '%s' RETURNING *) ` +
-		`INSERT INTO %s TABLE moved ON CONFLICT DO NOTHING`
+	moveRowsSQL  = `WITH moved AS (DELETE FROM %s WHERE %s RETURNING *) INSERT INTO %s TABLE moved ON CONFLICT DO NOTHING`
+	copyTableSQL = `CREATE TABLE %[2]s (LIKE %[1]s INCLUDING ALL); GRANT SELECT, INSERT, UPDATE ON %[2]s TO %[3]s`
+	ifExistsSQL  = `IF to_regclass(%s) IS NOT NULL THEN %s; END IF`
+	ifMissingSQL = `IF to_regclass(%s) IS NULL THEN %s; END IF`
 )
 
 // otherTable is a table of due times that the search_path reaches, but that the job does not use.
@@ -68,7 +71,8 @@ func (j *Job) refuseFreshStart(term context.Context, conn *pgxpool.Conn) error {
 		if hasRow {
 			j.sawOtherRow = true
 			return fmt.Errorf("schedule: the job's row is in %s, but Config.Schema or the search_path leads to %s: "+
-				"set Config.Schema to %q, or delete that row if it is outdated, or %s",
+				"set Config.Schema to %q, or choose a separate Election if that row is not yours, as in a test, "+
+				"or delete that row if it is outdated, or %s",
 				other.name, own, other.schema, j.repairByMoving(other, election))
 		}
 	}
@@ -76,15 +80,44 @@ func (j *Job) refuseFreshStart(term context.Context, conn *pgxpool.Conn) error {
 }
 
 // repairByMoving says how the job's rows get into its own tables. If those exist, they may have the rows of other jobs,
-// so they must stay. The attempts move first, because the job can run as soon as it finds its due time.
+// so they must stay. The move is atomic, because a job that found its due time without its pause would run.
 func (j *Job) repairByMoving(other otherTable, election string) string {
 	if j.table.isFound() {
-		return "stop this election's replicas that use the old table, and run " +
-			fmt.Sprintf(moveRowsSQL, jobtable.AttemptsBeside(other.name), election, jobtable.AttemptsBeside(j.table.name)) + "; " +
-			fmt.Sprintf(moveRowsSQL, other.name, election, j.table.name)
+		return "stop this election's replicas that use the old table, and run " + j.moveRows(other, election)
 	}
+	return "stop all services that use the old table, give them the new schema too, and run " + moveTables(other)
+}
 
-	return "stop all services that use the old table, give them the new schema too, and run " +
-		fmt.Sprintf(moveTableSQL, jobtable.AttemptsBeside(other.name), other.moveTo) + "; " +
-		fmt.Sprintf(moveTableSQL, other.name, other.moveTo)
+// moveRows returns the statement that moves the rows of one election.
+func (j *Job) moveRows(other otherTable, election string) string {
+	from := jobtable.AttemptsBeside(other.name)
+	to := jobtable.AttemptsBeside(j.table.name)
+	ofElection := "election = " + jobtable.Literal(election)
+
+	return jobtable.Atomic(
+		ifExists(from, ifMissing(to, fmt.Sprintf(copyTableSQL, from, to, j.table.role))),
+		ifExists(from, fmt.Sprintf(moveRowsSQL, from, ofElection, to)),
+		fmt.Sprintf(moveRowsSQL, other.name, ofElection, j.table.name),
+	)
+}
+
+// moveTables returns the statement that moves both tables. If the new schema already has a table of attempts, that
+// gets the rows instead.
+func moveTables(other otherTable) string {
+	from := jobtable.AttemptsBeside(other.name)
+	to := other.moveTo + "." + jobtable.Attempts
+
+	return jobtable.Atomic(
+		ifMissing(to, fmt.Sprintf(moveTableSQL, from, other.moveTo)),
+		ifExists(from, fmt.Sprintf(moveRowsSQL, from, "true", to)),
+		fmt.Sprintf(moveTableSQL, other.name, other.moveTo),
+	)
+}
+
+func ifExists(table, statement string) string {
+	return fmt.Sprintf(ifExistsSQL, jobtable.Literal(table), statement)
+}
+
+func ifMissing(table, statement string) string {
+	return fmt.Sprintf(ifMissingSQL, jobtable.Literal(table), statement)
 }

@@ -1,6 +1,8 @@
 package schedule_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -72,6 +74,10 @@ func TestJobFailsBesideItsRowUntilThatHasMoved(t *testing.T) {
 		"Config.Schema without tables": {"private", `SET LOCAL ROLE APP; ` + tenant},
 		"tables of a migration's role": {"private", migration},
 		"search_path":                  {"", migration + "; ALTER ROLE APP SET search_path = private, public"},
+		"no new table of attempts":     {"private", migration + "; DROP TABLE plexsphere_schedule_attempts"},
+		"only a new table of attempts": {
+			"private", `SET LOCAL ROLE APP; ` + tenant + `SET LOCAL search_path = private; ` + schedule.AttemptsSQL,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -100,7 +106,54 @@ func TestJobFailsBesideItsRowUntilThatHasMoved(t *testing.T) {
 	}
 }
 
-// S19: The other two repairs of the error. Neither repeats a due time that passed while the replica was a standby.
+// S19: The SQL needs no table of attempts in the old schema, and moves nothing if a part of it fails.
+func TestMoveIsAtomicAndNeedsNoOldAttempts(t *testing.T) {
+	t.Parallel()
+	for name, newTables := range map[string]string{
+		"no new table": "", "new due times": schedule.TableSQL, "both new tables": bothTables,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSchemas(t)
+			s.setUp("SET LOCAL ROLE APP; " + bothTables + insertRow + `
+				INSERT INTO plexsphere_schedule_attempts (election, name) VALUES ('1886156915/1', 'invoices');
+				SET LOCAL search_path = private; ` + newTables)
+			repair := s.replica("private").run(t, insertRun).awaitRefusal(t)
+
+			// psql sends each statement of a file by itself, and goes on after an error.
+			file := filepath.Join(t.TempDir(), "repair.sql")
+			if err := os.WriteFile(file, []byte("SET lock_timeout = 50; "+repair), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			release := s.hold("BEGIN; LOCK plexsphere_schedule_attempts")
+			runClient(t, "psql", s.DSN, "--no-psqlrc", "--file="+file)
+			release()
+			s.want("SELECT count(*) = 1 FROM public.plexsphere_schedule")
+
+			s.exec("DROP TABLE plexsphere_schedule_attempts; " + repair)
+			await(t, s.DB, "SELECT count(*) > 0 FROM runs")
+		})
+	}
+}
+
+// S19: A test with its own schema runs beside the rows of a developer, if it follows the error to its own election.
+func TestJobOfASeparateElectionLeavesTheOtherRowAlone(t *testing.T) {
+	t.Parallel()
+	s := newSchemas(t)
+	s.setUp("SET LOCAL ROLE APP; " + bothTables + insertRow)
+
+	refused := s.replica("private").run(t, insertRun)
+	refused.awaitLog(t, "choose a separate Election")
+	refused.stop()
+
+	r := newReplica(t, refused.Pool, "test", "@every 20ms")
+	r.Schema = "private"
+	r.run(t, insertRun)
+	await(t, s.DB, "SELECT count(*) > 0 FROM runs")
+	s.want("SELECT count(*) = 1 AND max(last_due) IS NULL FROM public.plexsphere_schedule")
+}
+
+// S19: Two more repairs of the error. Neither repeats a due time that passed while the replica was a standby.
 func TestJobRunsAfterItsOldRowIsDeletedOrChosen(t *testing.T) {
 	t.Parallel()
 	for name, repair := range map[string]func(*testing.T, schemas, *replica){
