@@ -17,7 +17,7 @@ import (
 )
 
 const revokeCatalog = `REVOKE ALL ON ALL TABLES IN SCHEMA pg_catalog FROM PUBLIC;
-	REVOKE ALL ON FUNCTION pg_terminate_backend FROM PUBLIC`
+	REVOKE ALL ON FUNCTION pg_terminate_backend, pg_lock_status, pg_stat_get_activity, pg_prepared_xact FROM PUBLIC`
 
 // With the grants of docs/before-you-deploy.md, a plain role takes over, ends the old leader's transaction, and commits
 // its own.
