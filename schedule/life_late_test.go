@@ -111,6 +111,9 @@ func TestNilWithinTheTermIsNotRepeated(t *testing.T) {
 	if got := calls.Load(); got != 1 || r.logs.With("lock released") == nil {
 		t.Errorf("%d calls, want one call and a step-down; log %q", got, r.logs.With(""))
 	}
+	if lines := r.logs.With("repeats an unfinished run"); lines != nil {
+		t.Errorf("the log speaks of a repeat, although the work is done: %q", lines)
+	}
 }
 
 // S5: With New, nil is a success even after the Timeout. An error gets the run repeated.
