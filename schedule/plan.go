@@ -99,11 +99,6 @@ func (j *Job) isInSpec(due time.Time) bool {
 	return j.calendar.Next(due.Add(-time.Microsecond)).Equal(due)
 }
 
-// isTooFar reports whether the row is due after the next two due times of the spec, as if a wrong clock had planned it.
-func (j *Job) isTooFar(r row, now time.Time) bool {
-	return r.due.After(j.calendar.Next(j.calendar.Next(now)))
-}
-
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a

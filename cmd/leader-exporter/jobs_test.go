@@ -73,6 +73,15 @@ func TestJobsWorksOnTheTableOfARelease(t *testing.T) {
 	wantJobs(t, exitOK, `{"name":"invoices","key":"1886156915/1","state":"ok","running":false,`, "--output=json")
 }
 
+func TestJobsRunRepairsAJobThatIsPlannedTooFarAhead(t *testing.T) {
+	_, execute := storedJobs(t)
+	execute("UPDATE plexsphere_schedule SET next_due = now() + interval '1 year'")
+
+	wantJobs(t, exitOK, `\ninvoices +background-leader +overdue`)
+	wantJobs(t, exitOK, `^job invoices is due now \(election background-leader\)\n$`, "run", "invoices")
+	wantJobs(t, exitOK, `\ninvoices +background-leader +ok`)
+}
+
 func TestJobsChangesAJobWithAnotherDateStyle(t *testing.T) {
 	db, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL + "; ALTER DATABASE " + db.Name + " SET DateStyle = German")

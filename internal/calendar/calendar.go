@@ -13,6 +13,9 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
+// largestChange is the largest difference between two due times that is taken for other rules of their zone.
+const largestChange = 3 * time.Hour
+
 // Calendar has the due times of one spec. It does not change, so goroutines may share it.
 type Calendar struct {
 	// every is the period of a spec with @every.
@@ -77,13 +80,15 @@ func (c Calendar) isInterval() bool {
 	return c.wall == nil
 }
 
+// hasZoneRules reports whether the due times depend on rules that can differ between two programs.
+func (c Calendar) hasZoneRules() bool {
+	return !c.isInterval() && c.zone.String() != "UTC"
+}
+
 // Meant returns the due time for which a stored one stands. That is the stored one itself, unless it was computed
 // before the zone got new rules. It can then be a few hours early, and the job must not run again after those hours.
 func (c Calendar) Meant(stored time.Time) time.Time {
-	// A larger difference is not taken for new rules of the zone.
-	const largestChange = 3 * time.Hour
-
-	if c.isInterval() || c.zone.String() == "UTC" {
+	if !c.hasZoneRules() {
 		return stored
 	}
 
@@ -103,6 +108,32 @@ func (c Calendar) Meant(stored time.Time) time.Time {
 		return stored
 	}
 	return due
+}
+
+// Excess returns by how much a stored due time is later than the next two of the spec, as if a clock that was ahead had
+// planned it. It is zero if the time is among those two by these rules of the zone, or by others that [Calendar.Meant]
+// allows.
+func (c Calendar) Excess(stored, now time.Time) time.Duration {
+	// The offsets of all zones are multiples of this.
+	const step = 15 * time.Minute
+
+	excess := c.beyondNextTwo(stored, now)
+	if excess == 0 || !c.hasZoneRules() {
+		return excess
+	}
+
+	// Other rules shift all due times alike. So they can explain a whole night's wait, but no gap in a frequent job.
+	for shift := -largestChange; shift <= largestChange; shift += step {
+		due := stored.Add(shift)
+		if c.atOrAfter(due).Equal(due) && c.beyondNextTwo(due, now.Add(shift)) == 0 {
+			return 0
+		}
+	}
+	return excess
+}
+
+func (c Calendar) beyondNextTwo(at, now time.Time) time.Duration {
+	return max(at.Sub(c.Next(c.Next(now))), 0)
 }
 
 func (c Calendar) atOrAfter(at time.Time) time.Time {

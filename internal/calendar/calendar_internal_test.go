@@ -64,3 +64,40 @@ func TestPeriodIsAPositiveNumberOfMilliseconds(t *testing.T) {
 		}
 	}
 }
+
+// S4: No time that a leader plans is too far ahead for a program whose rules of the zone differ by up to three hours.
+func TestOtherRulesOfTheZoneAreNoExcess(t *testing.T) {
+	midnight := time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC)
+	for _, spec := range []string{"*/10 9-17 * * *", "0,30 2 * * *", "0 3 * * *", "*/5 * * * MON-FRI"} {
+		reader := calendarOf(t, spec, "Asia/Tokyo")
+
+		for _, offset := range []time.Duration{6 * time.Hour, 8 * time.Hour, 570 * time.Minute, 12 * time.Hour} {
+			planner, _ := Parse(spec, time.FixedZone("Asia/Tokyo", int(offset.Seconds())))
+			for now := midnight; now.Before(midnight.AddDate(0, 0, 4)); now = now.Add(23 * time.Minute) {
+				if excess := reader.Excess(planner.Next(now), now); excess != 0 {
+					t.Fatalf("%q with the offset %v is %v too far ahead at %v", spec, offset, excess, now)
+				}
+			}
+		}
+	}
+}
+
+// S4: A time that no rules of the zone explain is too far ahead.
+func TestWrongClockIsAnExcess(t *testing.T) {
+	now := time.Date(2027, time.January, 1, 5, 0, 0, 0, time.UTC)
+	for _, test := range []struct {
+		spec, zone  string
+		ahead, want time.Duration
+	}{
+		{"* * * * *", "Europe/Berlin", time.Hour, 58 * time.Minute},
+		{"@hourly", "Europe/Berlin", 2 * time.Hour, 0},
+		{"@hourly", "Europe/Berlin", 2*time.Hour + time.Minute, time.Minute},
+		{"0,30 9 * * *", "Europe/Berlin", 6*time.Hour + 45*time.Minute, 3*time.Hour + 15*time.Minute},
+		{"0,30 9 * * *", "UTC", 5 * time.Hour, 30 * time.Minute},
+		{"@every 1m", "Europe/Berlin", time.Hour, 58 * time.Minute},
+	} {
+		if got := calendarOf(t, test.spec, test.zone).Excess(now.Add(test.ahead), now); got != test.want {
+			t.Errorf("%q in %s, due in %v: %v, want %v", test.spec, test.zone, test.ahead, got, test.want)
+		}
+	}
+}

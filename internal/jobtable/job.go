@@ -28,6 +28,7 @@ type Job struct {
 	State    State
 
 	NextDue     time.Time
+	IsTooFar    bool      // NextDue is far later than the spec allows, as if a clock that was ahead had planned it.
 	LastDue     time.Time // The last successful run was for this due time.
 	LastSuccess time.Time // That run began at this time.
 	Missed      int64
@@ -90,6 +91,7 @@ func (j *Job) complete(a attempt, now time.Time) {
 		j.PausedUntil = a.pausedUntil
 	}
 
+	j.IsTooFar = j.isTooFar(now)
 	j.IsRunning = j.isUnfinished(a) && a.termGoesOn
 	j.MayHang = j.IsRunning && j.runsTooLong(now)
 	j.State = j.judge(a, now)

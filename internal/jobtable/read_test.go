@@ -22,7 +22,7 @@ func TestReadReturnsWhatIsStored(t *testing.T) {
 			('7', $$`+text+`$$, '2020-01-02 03:04Z', '2020-01-02 03:05Z', '\N', 'x' || repeat('ä', 1000));
 		ALTER DATABASE `+db.Name+` SET DateStyle = German; ALTER DATABASE `+db.Name+` SET TimeZone = 'Asia/Kolkata'`)
 	want := []jobtable.Job{{
-		Election: "7", Name: text, Spec: "@daily", Zone: "UTC", State: jobtable.Overdue, Missed: 4,
+		Election: "7", Name: text, Spec: "@daily", Zone: "UTC", State: jobtable.Overdue, IsTooFar: true, Missed: 4,
 		NextDue:     time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC),
 		LastSuccess: time.Date(2020, 1, 2, 3, 4, 5, 678901e3, time.UTC),
 		Began:       time.Date(2020, 1, 2, 3, 4, 0, 0, time.UTC), Took: time.Minute, Replica: `\N`,

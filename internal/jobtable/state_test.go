@@ -95,11 +95,14 @@ func TestJobIsOverdueIfItIsDueLaterThanItsSpecAllows(t *testing.T) {
 		) AS c (name, spec, zone, due, success);
 		INSERT INTO plexsphere_schedule VALUES ('1886156915/1', 'moved to a later time after its run: ok', '@every 24h',
 			'UTC', to_timestamp((floor(extract(epoch FROM now()) / 86400) + 2) * 86400));
+		INSERT INTO plexsphere_schedule SELECT '1886156915/1', 'other rules of the zone: ok',
+			to_char(due AT TIME ZONE 'Asia/Tokyo' - interval '1 hour', '0,10 HH24 * * *'), 'Asia/Tokyo', due
+		FROM date_trunc('hour', now() + interval '8 hours', 'UTC') AS due;
 		INSERT INTO plexsphere_schedule_attempts (election, name, paused_until)
 		VALUES ('1886156915/1', 'wrong clock: paused', now() + interval '1 hour')`)
 
 	jobs := read(t, db.Connect(t).PgConn(), false)
-	if len(jobs) != 11 {
+	if len(jobs) != 12 {
 		t.Errorf("%d jobs", len(jobs))
 	}
 	for _, j := range jobs {
