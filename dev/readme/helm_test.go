@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
@@ -29,6 +28,7 @@ func TestHelmCommandsShareOneValuesFile(t *testing.T) {
 
 	command := regexp.MustCompile("helm (install|upgrade) [^`\n]*")
 	whole := regexp.MustCompile(`^helm \w+ leader-exporter \S+ -f ~/leader-exporter-values\.yaml$`)
+	edit := regexp.MustCompile("`upgrade`\\s+in\\s+place|--set\\b")
 
 	count := 0
 	for name, text := range texts {
@@ -38,8 +38,8 @@ func TestHelmCommandsShareOneValuesFile(t *testing.T) {
 				t.Errorf("%s: want the one values file, and no other value: %s", name, found)
 			}
 		}
-		if strings.Contains(strings.Join(strings.Fields(text), " "), "`upgrade` in place of") {
-			t.Errorf("%s: want the whole Helm command", name)
+		if found := edit.FindString(text); found != "" && name != "CHANGELOG.md" {
+			t.Errorf("%s: want the whole Helm command instead of %q", name, found)
 		}
 	}
 	if count == 0 {
