@@ -171,7 +171,7 @@ func (s *Set) resumeWatcher(r *runningTarget) {
 	})
 
 	r.jobs = r.target.newReader(ctx, jobs.Config{
-		Snapshot: r.watcher.Snapshot, WasHeld: hadLeader, Slots: s.slots, Logger: logger,
+		Snapshot: r.watcher.Snapshot, HadLeader: hadLeader, Slots: s.slots, Logger: logger,
 	})
 
 	r.run = func() {
