@@ -96,10 +96,12 @@ func addTarget(t *testing.T, values string) string {
 	first := regexp.MustCompile(`(?m)^    - name: .*\n(      .*\n)+`).FindString(values)
 	prefix := regexp.MustCompile(`deployment: ".*/`).FindString(first)
 
-	second := strings.TrimRight(manual.Block(t, "yaml", "/run/secrets/billing/dsn"), " ")
+	block := regexp.MustCompile(`(?m)^    `).ReplaceAllString(manual.Block(t, "yaml", "/run/secrets/billing/dsn"), "")
+	second := regexp.MustCompile(`(?m)^    - name: billing\n(      .*\n)+`).FindString(block)
 	second = strings.Replace(second, `deployment: "$(POD_NAMESPACE)/`, prefix, 1)
 
-	return strings.NewReplacer(first, first+second, "[leader-exporter]", "[leader-exporter, billing]").Replace(values)
+	secrets := regexp.MustCompile(`secrets: .*`).FindString(block)
+	return strings.NewReplacer(first, first+second, "secrets: [leader-exporter]", secrets).Replace(values)
 }
 
 // copyMonitor renames the service in each field that the step names.
