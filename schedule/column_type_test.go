@@ -115,6 +115,22 @@ func TestJobFailsOnATableThatChangesItsDueTime(t *testing.T) {
 	}
 }
 
+// S20: A migration to date turns the next due time into that of the last run, and the repair cannot undo that.
+func TestDueTimeOfTheLastRunDoesNotRunAgain(t *testing.T) {
+	t.Parallel()
+	const spec = "@every 1000000h"
+	s := translatedTables(t, bothTables, "date", "UTC")
+	s.addRow(spec, "UTC", "'2020-01-01 01:00', '2020-01-01 00:00', '2020-01-01 00:00'")
+
+	r := newReplica(t, s.Pool(t), "", spec).run(t, insertRun)
+	r.awaitLog(t, changedTime)
+	s.exec(sqlOf(t, r.logs.With(changedTime)[0]))
+
+	await(t, s.DB, "SELECT next_due > now() FROM plexsphere_schedule")
+	s.want("SELECT count(*) = 0 FROM runs")
+	r.awaitFailures(t, r.Name, 0)
+}
+
 // S20: A new job stores no due time that the table would change. The repair needs no table of attempts.
 func TestNewJobFailsOnATableThatChangesItsDueTime(t *testing.T) {
 	t.Parallel()
