@@ -33,22 +33,26 @@ func TestReadyzLeavesTheErrorsOfWorkToTheLog(t *testing.T) {
 	}{
 		"probe": {
 			func(r *replica, w work) { r.Every("mail", time.Minute, w, background.Probe()) },
-			true, []string{"mail: "},
+			true,
+			[]string{"mail: "},
 		},
 		"named probe": {
 			func(r *replica, w work) { r.Every("mail", time.Minute, w, background.NamedProbe("outbox")) },
-			true, []string{"outbox: "},
+			true,
+			[]string{"outbox: "},
 		},
 		"boot pass": {
 			func(r *replica, w work) { r.Every("mail", time.Hour, w, background.Probe(), background.Boot()) },
-			false, []string{"mail: "},
+			false,
+			[]string{"mail: "},
 		},
 		"workers": {
 			func(r *replica, w work) {
 				r.WhileLeader("mail", w)
 				r.Everywhere("cache", w)
 			},
-			true, []string{"workers: ", `"mail"`, `"cache"`},
+			true,
+			[]string{"workers: ", `"mail"`, `"cache"`},
 		},
 	}
 

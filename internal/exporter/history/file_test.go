@@ -187,11 +187,10 @@ func copies(t *testing.T, path string) (texts []string) {
 	return texts
 }
 
-// restart runs an exporter that records these terms, and returns its log.
-func restart(t *testing.T, path string, terms ...lockwatch.Term) string {
+// restart runs an exporter and returns its log.
+func restart(t *testing.T, path string) string {
 	t.Helper()
 	s, logs := openStore(t, path)
-	s.Record("eu", changed(terms...))
 	must(t, s.Close())
 	return strings.Join(logs.With(""), "\n")
 }

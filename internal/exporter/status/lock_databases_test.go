@@ -91,7 +91,8 @@ func TestHolderThatDoesNotLeadCountsOnlyIfItMayHaveLed(t *testing.T) {
 func TestTargetThatIsDownNamesItsLastDatabases(t *testing.T) {
 	states := []lockwatch.LockState{
 		{Datname: "app", Lock: "leader", Leadership: lockwatch.Leadership{Led: 1}},
-		{Datname: "postgres", Lock: "leader"}, {Datname: "x", Lock: "other"},
+		{Datname: "postgres", Lock: "leader"},
+		{Datname: "x", Lock: "other"},
 	}
 	for name, tc := range map[string]struct {
 		databases []string
