@@ -2,10 +2,10 @@ package alerts
 
 import (
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/plexsphere/leader-exporter/internal/shell"
 )
 
 // optionalFlags returns the flags of "leader-exporter rules" that the head of a file omits if they have their default.
@@ -13,7 +13,7 @@ func optionalFlags(p Params) string {
 	var out strings.Builder
 	add := func(name, value, standard string) {
 		if value != standard {
-			out.WriteString(" --" + name + "=" + shellWord(value))
+			out.WriteString(" --" + name + "=" + shell.Quote(value))
 		}
 	}
 	standard := Params{}.withDefaults()
@@ -31,18 +31,4 @@ func optionalFlags(p Params) string {
 		}
 	}
 	return out.String()
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:=-]+$`)
-
-// shellWord quotes the text for a shell. The result has no line break, which would end the comment.
-func shellWord(text string) string {
-	switch {
-	case plainWord.MatchString(text):
-		return text
-	case !strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }):
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-	}
-	quoted := strconv.Quote(text)
-	return "$'" + strings.ReplaceAll(quoted[1:len(quoted)-1], "'", `\'`) + "'"
 }
