@@ -72,12 +72,13 @@ func (d *Deployment) StartReplica(r ReplicaProcess, flags ...string) error {
 // exporterConfig is the exporter's configuration: one target with the name of the deployment.
 const exporterConfig = `poll_interval: 200ms
 targets:
-  - name: %q
+  - name: %[1]q
     dsn: ${PLEXSPHERE_DSN}
+    labels: {deployment: %[1]q}
     locks:
       - name: background-leader
         key: 1886156915/1
-        check_interval: %v
+        check_interval: %[2]v
         expected_application_names: ["plexsphere-*"]
 `
 
