@@ -83,9 +83,9 @@ func TestCheckNeedsNoRightsToNameTheLeader(t *testing.T) {
 		t.Errorf("as JSON:\n%s%s", object, problem)
 	}
 	e := startExporter(t)
-	e.awaitBody(t, "/", `<section class="lock good">`)
+	e.awaitBody(t, "/", `<section class="lock good" `)
 	// The exporter has not seen the term start.
-	e.awaitBody(t, "/", "<strong>api-1 leads</strong>, for at least ")
+	e.awaitBody(t, "/", "api-1 leads</strong>, for at least ")
 }
 
 // A replica with an unexpected name leads. check and the status page do not say that all is well.
@@ -101,8 +101,8 @@ func TestUnexpectedReplicaIsNoPlainLeader(t *testing.T) {
 		t.Errorf("exit code %d\n%s%s", code, table, problem)
 	}
 	e := startExporter(t, config)
-	e.awaitBody(t, "/", `<section class="lock unsure">`)
-	e.awaitBody(t, "/", "Note: api-1 is not an expected application")
+	e.awaitBody(t, "/", `<section class="lock unsure" `)
+	e.awaitBody(t, "/", "Reason: api-1 is not an expected application")
 }
 
 // The replica only takes the lock and sends SELECT 1.
@@ -118,7 +118,7 @@ func TestReplicaWithoutATermLeads(t *testing.T) {
 		t.Errorf("exit code %d\n%s%s", code, table, problem)
 	}
 	e := startExporter(t)
-	e.awaitBody(t, "/", "<strong>api-1 leads</strong>")
+	e.awaitBody(t, "/", "api-1 leads</strong>")
 	e.awaitMetrics(t, []string{`leader_lock_led{.*} 1`})
 }
 

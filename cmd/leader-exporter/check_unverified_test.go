@@ -76,9 +76,9 @@ func TestHolderIsUnverifiedIfItsStatementsAreHidden(t *testing.T) {
 
 			e := startExporter(t)
 			e.awaitMetrics(t, []string{`leader_lock_led{.*} 1`})
-			e.awaitBody(t, "/", `<section class="lock `+tone+`">`)
+			e.awaitBody(t, "/", `<section class="lock `+tone+`" `)
 			if isUnverified {
-				e.awaitBody(t, "/", test.advice)
+				e.awaitMatch(t, "/", "(?i)"+test.advice)
 				e.awaitBody(t, "/api/v1/locks", `"unverified":`+field)
 			}
 		})

@@ -49,7 +49,7 @@ func TestReplicasRoleSeesThatTheHolderWaitsForAnotherRole(t *testing.T) {
 		t.Fatal(err)
 	}
 	pgtest.Eventually(t, patience, "the successor leads", func() (bool, string) { return second.IsLeader(), "" })
-	e.awaitBody(t, "/", `<section class="lock good">`)
+	e.awaitBody(t, "/", `<section class="lock good" `)
 }
 
 // Until its first check, a new leader with a transaction of another role looks like a replica that waits.

@@ -96,7 +96,7 @@ func TestAPIListsJobsProblemsFirst(t *testing.T) {
 	e.awaitShownJobs(t, "target=b", strings.Replace(other, "failing", "ok", 1))
 }
 
-// Programs keep the state ok. The page puts a late job before healthy ones, and names the service on each card.
+// Programs keep the state ok. The page puts a late job before healthy ones. Only its own jobs stand below a service.
 func TestJobThatWaitsIsLateForPeople(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
@@ -106,11 +106,12 @@ func TestJobThatWaitsIsLateForPeople(t *testing.T) {
 		('42', 'unwatched', '@daily', 'UTC', now() + interval '1 hour')`)
 	file := "--config.file=" + string(newTestFile(t,
 		fmt.Sprintf(`targets: [{name: a, dsn: %q, labels: {deployment: "shop/<i>"}}]`, db.DSN)))
+	startReplica(t, db, "", "api-1")
 	e := startExporter(t, file)
 
-	const service = `Deployment <b><bdi>shop/&lt;i&gt;<`
-	e.awaitMatch(t, "/", `(?s)`+service+`.*Jobs: 1 late, 1 ok.*<tr class="unsure">.*sync.*<strong>late<.*`+
-		`<tr class="good">.*backup.*<strong>ok<.*`+service+`.*unwatched`)
+	e.awaitMatch(t, "/", `(?s)<title>shop/&lt;i&gt;: 1 job is late<.*"lock good late".*Jobs: 1 late, 1 ok.*`+
+		`<tr class="unsure">.*sync.*<strong>late<.*<tr class="good">.*backup.*<strong>ok<.*`+
+		`<p class="name">Database.*<tr class="neutral">.*unwatched`)
 	wantJobs(t, exitOK, `\nbackup +\S+ +ok .*\nsync +\S+ +late .*\n  it is due, but no replica runs it`, file)
 
 	wantJobs(t, exitOK, `"name":"sync"[^}]*"state":"ok"`, file, "--output=json")

@@ -214,10 +214,10 @@ func TestPageCommandAPIAndMetricsHaveOneVerdict(t *testing.T) {
 			wantJobs(t, exitOK, `\ninvoices +background-leader +`+row.state, file)
 			wantCheck(t, exitOK, "held", file)
 
-			title, card := "api-1 leads</title>", `good">.*api-1 leads.*</h2>\s*<dl>`
+			title, card := "api-1 leads</title>", `good" .*api-1 leads.*</h2>\s*<div class="jobs">`
 			if row.color == "bad" {
-				title = "api-1 leads, 1 job has a problem</title>"
-				card = `good troubled">.*api-1 leads.*</h2>\s*<p class="trouble">1 job has a problem`
+				title = ">1 job has a problem</title>"
+				card = `good troubled" .*api-1 leads.*</h2>\s*<p class="trouble">1 job has a problem.*Next step:.*invoices`
 			}
 			e.awaitMatch(t, "/", `(?s)`+title+`.*`+card+`.*<tr class="`+row.color+`">.*<strong>`+row.state+`</strong>`)
 			if name == "hanging" || name == "hanging in a retry" {

@@ -426,7 +426,7 @@ func TestNamesInTheListOfLocksAreHarmless(t *testing.T) {
 }
 
 func TestStatusPageNamesLocksUntilTheKeyHasBeenHeld(t *testing.T) {
-	const hint = "<code>leader-exporter locks</code>"
+	const hint = "<code>leader-exporter locks --config.file="
 	db := pgtest.Database(t)
 	config := "targets: [{name: a, dsn: '" + db.DSN + "', locks: [{key: %d}]}]"
 	file := newTestFile(t, fmt.Sprintf(config, 42))

@@ -64,7 +64,7 @@ func TestHolderThatNeverLedMakesNoDatabaseNeedALeader(t *testing.T) {
 		e.awaitMetrics(t, []string{
 			series("led_seconds_total", lost, `[0-9.]*[1-9]`), series("led_seconds_total", stray, "0\n"),
 		})
-		e.awaitBody(t, "/", "1 of 2 locks have a leader")
+		e.awaitBody(t, "/", "<h1>No leader in database "+lost.Name+"</h1>")
 		stop()
 		<-e.done
 

@@ -115,6 +115,11 @@ func (b *browser) shoot(t *testing.T, selector, name string) {
 	if folder == "" {
 		folder = t.TempDir()
 	}
+	// The pictures of the manual show the file of the package, and not that of a test.
+	eval[bool](t, b, `document.querySelectorAll(".advice code").forEach((code) => {
+		code.textContent = code.textContent.replace(/(--config.file=)\S+/, "$1/etc/leader-exporter/leader-exporter.yml");
+	}) ?? true`)
+
 	const margin = 8
 	frame := eval[[]float64](t, b, `(() => {
 		const frame = document.querySelector("`+selector+`").getBoundingClientRect();

@@ -40,16 +40,15 @@ func TestStatusPageShowsJobs(t *testing.T) {
 	storeJobs(t, db)
 	elector, _ := startReplica(t, db, "api-7d9f-x2x")
 	pgtest.Eventually(t, patience, "the replica leads", func() (bool, string) { return elector.IsLeader(), "" })
-	e := startExporter(t, "--history.path="+agedHistory(t, db.Connect(t)),
-		"--config.file="+newFile(t, fmt.Sprintf(
-			`targets: [{name: prod, dsn: '%s', labels: {deployment: shop-prod}}]`, db.DSN)))
+	file := newFile(t, fmt.Sprintf(`targets: [{name: prod, dsn: '%s', labels: {deployment: shop-prod}}]`, db.DSN))
+	e := startExporter(t, "--history.path="+agedHistory(t, db.Connect(t)), "--config.file="+file)
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	b.awaitText(t, ".lock .jobs", "Jobs: 1 failing, 1 overdue, 1 paused, 1 ok")
-	b.requireState(t, "jobs", "^api-7d9f-x2x leads, for 3 days$", "rgb(27, 31, 36)", "rgb(230, 237, 243)")
+	b.requireState(t, "jobs", "^shop-api/api-7d9f-x2x leads, for 3 days$", "rgb(27, 31, 36)", "rgb(230, 237, 243)")
 	card := eval[string](t, b, `[document.title, document.querySelector(".answer + p").innerText,
 		getComputedStyle(document.querySelector(".lock")).borderLeftColor].join("; ")`)
-	if want := "api-7d9f-x2x leads, 2 jobs have problems; 2 jobs have problems; rgb(164, 14, 38)"; card != want {
+	if want := "shop-prod: 2 jobs have problems; 2 jobs have problems; rgb(164, 14, 38)"; card != want {
 		t.Errorf("the page has %q, want %q", card, want)
 	}
 	got := eval[[]string](t, b, `[...document.querySelectorAll(".jobs tbody tr")].map((row) => [

@@ -44,42 +44,43 @@ func TestStatusPageKeepsSelectionFocusAndScrollPosition(t *testing.T) {
 
 	// With faster polls, a pause of a busy machine would make the locks unknown, and so remove the selected text.
 	e := startExporter(t, "--poll.interval=2s", "--config.file="+newFile(t, fmt.Sprintf(
-		`targets: [{name: prod, dsn: '%s', locks: [
+		`targets: [{name: prod, dsn: '%s', labels: {deployment: shop}, locks: [
 			{name: first, key: "1", check_interval: none}, {name: second, key: "2", check_interval: none}]}]`, db.DSN)))
 	b := startBrowser(t)
 	b.resize(t, 280)
 	b.open(t, e.url+"/")
-	b.awaitText(t, "h1", "2 of 2 locks")
-	b.awaitText(t, ".lock + .lock summary", "Who held the lock")
+	b.awaitText(t, "h1", "Each election has a leader")
+	b.awaitText(t, ".lock + .lock .holders summary", "Who held the lock")
 
 	eval[bool](t, b, `(() => {
-		window.list = document.querySelector(".lock + .lock details");
+		window.list = document.querySelector(".lock + .lock .holders");
 		list.open = true;
 		list.querySelector("summary").focus();
-		list.querySelector(".wide").scrollLeft = 10;
 		scrollTo(0, 20);
 		return true;
 	})()`)
 	requireKept := func(after, selected string) {
 		t.Helper()
 		got := eval[string](t, b, `[getSelection(), list.contains(document.activeElement),
-			list.querySelector(".wide").scrollLeft, scrollY].join()`)
-		if want := selected + ",true,10,20"; got != want {
+			list.closest("section").innerText.includes("lock second"), scrollY].join()`)
+		if want := selected + ",true,true,20"; got != want {
 			t.Fatalf("after %s, selection, focus and scroll positions are %q, want %q", after, got, want)
 		}
 	}
 
-	b.selectText(t, "h1", "have a leader")
-	b.awaitRefresh(t)
-	requireKept("a refresh", "have a leader")
-
 	run("SELECT pg_advisory_unlock(1)")
-	b.awaitText(t, "h1", "1 of 2 locks")
-	requireKept("a change in the same sentence", "have a leader")
+	b.awaitText(t, "h1", "shop: no leader, lock first")
+	b.selectText(t, "h1", "no leader")
+	b.awaitRefresh(t)
+	requireKept("a refresh", "no leader")
+
+	run("SELECT pg_advisory_unlock(2)")
+	b.awaitText(t, "h1", "(and 1 more)")
+	requireKept("a change in the same sentence", "no leader")
 
 	b.selectText(t, "[open] td:nth-child(2)", pid)
-	run("SELECT pg_advisory_lock(1), pg_advisory_unlock(2)")
-	b.awaitText(t, "h1 + .lock.bad .name", "second")
+	run("SELECT pg_advisory_lock(1)")
+	b.awaitText(t, "nav + .lock.bad .name", "second")
 	b.awaitText(t, ".lock.good .name", "first")
 	requireKept("the lock has moved to the top", pid)
 	if eval[bool](t, b, `document.querySelector(".lock.bad dl") !== null`) {

@@ -2,6 +2,7 @@ package exporter_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
@@ -30,7 +31,7 @@ func TestStatusPageInABrowser(t *testing.T) {
 	}
 	takeLock("api-1")
 	b.awaitText(t, ".answer", "api-1 leads")
-	eval[bool](t, b, `document.querySelector("summary").click() ?? true`)
+	eval[bool](t, b, `document.querySelector(".holders summary").click() ?? true`)
 	if _, err := holder.Exec(t.Context(), "SELECT pg_advisory_unlock(1886156915, 1)"); err != nil {
 		t.Fatal(err)
 	}
@@ -44,8 +45,8 @@ func TestStatusPageInABrowser(t *testing.T) {
 	if !eval[bool](t, b, `document.querySelector("details").open`) {
 		t.Error("the list of terms was closed")
 	}
-	if bars := eval[int](t, b, `document.querySelectorAll(".timeline .term").length`); bars != 2 {
-		t.Errorf("%d terms on the timeline, want 2", bars)
+	if marks := eval[int](t, b, `document.querySelectorAll(".marks .handover").length`); marks != 1 {
+		t.Errorf("%d handovers on the timeline, want 1", marks)
 	}
 	b.allowScripts(t, false)
 	b.open(t, e.url+"/")
@@ -68,5 +69,8 @@ func TestStatusPageInABrowser(t *testing.T) {
 	}
 	if colour := answerColour(t, b); colour != "rgb(87, 96, 106)" {
 		t.Errorf("the answer still has the colour %s", colour)
+	}
+	if got := b.colours(t); got != "" || strings.Contains(eval[string](t, b, `live.querySelector(".axis").innerText`), "now") {
+		t.Errorf("the old page still has the colours %q, or its timeline ends now", got)
 	}
 }

@@ -3,6 +3,7 @@ package exporter_test
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -115,22 +116,22 @@ func TestStatusPageInEachState(t *testing.T) {
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	const nobody = `^No leader for ([2-9]|\d\d|1 minute)`
-	b.requireState(t, "healthy", "^api-7d9f-x2x leads, for 3 days$", green, lightGreen)
+	b.requireState(t, "healthy", "^shop-api/api-7d9f-x2x leads, for 3 days$", green, lightGreen)
 	b.awaitText(t, ".lock .name", "Deployment shop-prod")
 
 	stopReplica()
 	b.requireState(t, "nobody-leads", nobody, red, lightRed)
-	b.awaitText(t, ".last", "Last leader: api-7d9f-x2x")
+	b.awaitText(t, ".last", "Last leader: shop-api/api-7d9f-x2x")
 
 	psql := hold(t, db.DSN+"&application_name=psql")
 	b.awaitText(t, ".why", "psql holds the lock, but is not a replica")
 	b.requireState(t, "unexpected-holder", nobody, red, lightRed)
-	b.awaitText(t, ".last", "Last leader: api-7d9f-x2x")
+	b.awaitText(t, ".last", "Last leader: shop-api/api-7d9f-x2x")
 
 	// The watcher keeps a gap only if it is longer than a handover.
 	pgtest.Eventually(t, patience, "the gap has lasted 7 seconds", func() (bool, string) {
 		text := eval[string](t, b, `document.querySelector(".gaps").innerText`)
-		return regexp.MustCompile(`^Gap of at least ([7-9]|\d\d+)\.`).MatchString(text), text
+		return regexp.MustCompile(`^Gap of (([7-9]|\d\d) seconds|\d+ minute)`).MatchString(text), text
 	})
 	if err := psql.Close(t.Context()); err != nil {
 		t.Fatal(err)
@@ -139,13 +140,13 @@ func TestStatusPageInEachState(t *testing.T) {
 	b.awaitText(t, ".answer", "api-7d9f-m4p leads")
 	b.awaitText(t, ".gaps", "psql held the lock, but is not a replica")
 	b.resize(t, 390)
-	if width := eval[float64](t, b, `document.querySelector("rect.gap").getBoundingClientRect().width`); width < 2 {
+	if width := eval[float64](t, b, `document.querySelector(".marks .gap").getBoundingClientRect().width`); width < 2 {
 		t.Errorf("on a phone, the gap is %.1f pixels wide, want at least 2", width)
 	}
-	const colours = `new Set([...document.querySelectorAll(".legend span")].map(
-		(key) => getComputedStyle(key, "::before").backgroundColor)).size`
-	if got := eval[int](t, b, colours); got != 4 {
-		t.Errorf("the legend has %d colours, want 4", got)
+	const colours = `[...document.querySelectorAll(".legend span")].map(
+		(key) => getComputedStyle(key, "::before").backgroundColor)`
+	if got := eval[[]string](t, b, colours); len(got) < 3 || len(slices.Compact(slices.Sorted(slices.Values(got)))) != len(got) {
+		t.Errorf("the legend has the colours %q, want another for each kind", got)
 	}
 	for _, sql := range []string{
 		"ALTER ROLE leader_exporter NOLOGIN",
@@ -157,7 +158,7 @@ func TestStatusPageInEachState(t *testing.T) {
 	}
 	b.awaitText(t, ".why", "SQLSTATE 28000") // invalid_authorization_specification
 	b.requireState(t, "unknown", "^Unknown who leads, for ", amber, lightAmber)
-	b.awaitText(t, ".last", "Last leader: api-7d9f-m4p")
+	b.awaitText(t, ".last", "Last leader: shop-api/api-7d9f-m4p")
 }
 
 // A role without rights sees that a session holds the lock, but not what it does.
@@ -174,8 +175,13 @@ func TestStatusPageOfAPlainRole(t *testing.T) {
 	b := startBrowser(t)
 	b.open(t, e.url+"/")
 	b.requireState(t, "unverified", "^Unverified: report holds the lock, for at least ", amber, lightAmber)
-	b.awaitText(t, ".why", "grant pg_read_all_stats")
+	b.awaitText(t, ".advice", "Grant pg_read_all_stats")
 	if bars := eval[int](t, b, `document.querySelectorAll("rect.term").length`); bars != 0 {
 		t.Errorf("the timeline has %d green bars", bars)
 	}
+
+	if err := db.Server.Exec(t.Context(), db.Name, "GRANT pg_read_all_stats TO "+role); err != nil {
+		t.Fatal(err)
+	}
+	b.awaitText(t, ".lock:not(.unsure)", "report")
 }

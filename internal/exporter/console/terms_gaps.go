@@ -48,7 +48,7 @@ func (t judgedTerm) shownState() string {
 
 	for _, p := range t.Periods() {
 		if p.Kind == status.Led {
-			led += p.To.Sub(p.From)
+			led += p.Length()
 		} else if p.To.After(t.Start) && p.From.Before(t.Start.Add(length)) {
 			isPartial = true
 		}
@@ -68,33 +68,33 @@ const longestLag = 2 * time.Minute
 type gapPrinter struct {
 	table  *longTable
 	query  history.Query
-	read   ReadTerms
-	newest map[lockName]status.Term
+	read   status.ReadTerms
+	newest map[status.LockName]time.Time // the start of each lock's newest term
 }
-
-type lockName struct{ target, datname, lock string }
 
 // isNewest reports whether the lock has had no later term. The list does not tell: its period can leave later terms
 // out, and a term of an earlier cluster or key never ends.
 func (p gapPrinter) isNewest(t status.Term) (bool, error) {
-	name := lockName{t.Target, t.Datname, t.Lock}
+	name := t.LockName()
 	newest, isKnown := p.newest[name]
 
 	if !isKnown {
-		newest = t
-		if !t.Ongoing {
-			page, err := p.read(history.Query{Target: t.Target, Datname: t.Datname, Lock: t.Lock, Limit: 1})
+		newest = t.Start
+		if p.query.HasPeriod() && !t.Ongoing {
+			q := name.Query()
+			q.Limit = 1
+			page, err := p.read(q)
 			if err != nil {
 				return false, err
 			}
 			if len(page.Terms) > 0 {
-				newest = page.Terms[0]
+				newest = page.Terms[0].Start
 			}
 		}
 		p.newest[name] = newest
 	}
 
-	return !newest.Start.After(t.Start), nil
+	return !newest.After(t.Start), nil
 }
 
 // print adds a row for a term, and below it one for each of its gaps that overlaps the period of the query.

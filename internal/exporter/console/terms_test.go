@@ -111,26 +111,6 @@ func TestTermIsOngoingOnlyWhilePollsSeeIt(t *testing.T) {
 	}
 }
 
-// The totals need the first term of a lock for the gap before it, even if the term starts after the period.
-func TestPlainTableOmitsATermThatStartsAfterThePeriod(t *testing.T) {
-	at := func(second int64) time.Time { return time.Unix(second, 0) }
-	term := status.Term{
-		PID: 1, Start: at(100), LastSeen: at(199), End: new(at(200)),
-		Gaps: &[]history.Gap{{Start: at(10), End: at(100), Cause: "free"}},
-	}
-	read := func(history.Query) (status.TermsResponse, error) {
-		return status.TermsResponse{Terms: []status.Term{term}}, nil
-	}
-
-	for to, want := range map[int64]int{50: 0, 100: 0, 101: 1} {
-		var out strings.Builder
-		printed, err := console.PrintTerms(&out, "table", history.Query{From: at(10), To: at(to)}, read)
-		if err != nil || printed.Terms != want || strings.Count(out.String(), "1970-") != 2*want {
-			t.Errorf("up to second %d: want %d terms, got %+v, %v and\n%s", to, want, printed, err, &out)
-		}
-	}
-}
-
 func TestPlainTableCountsNoOutageAtTheEndOfATerm(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	gap := func(from, to int64, cause history.Cause) *[]history.Gap {
@@ -152,13 +132,19 @@ func TestPlainTableCountsNoOutageAtTheEndOfATerm(t *testing.T) {
 		"no gaps stored, and an outage": {13, nil, "13s", 1},
 	} {
 		term := status.Term{Start: at(0), LastSeen: at(tc.lastSeen), End: new(at(40)), Gaps: tc.gaps}
-		var out strings.Builder
-		printed, err := console.PrintTerms(&out, "table", history.Query{}, func(history.Query) (status.TermsResponse, error) {
+		read := func(history.Query) (status.TermsResponse, error) {
 			return status.TermsResponse{Terms: []status.Term{term}}, nil
-		})
+		}
+		var out strings.Builder
+		printed, err := console.PrintTerms(&out, "table", history.Query{}, read)
 
 		if err != nil || printed.LateEnds != tc.lateEnds || !strings.Contains(out.String(), ":40.000Z  "+tc.lasted+" ") {
 			t.Errorf("%s: want %s and %d late ends, got %+v, %v and\n%s", name, tc.lasted, tc.lateEnds, printed, err, &out)
+		}
+
+		withGaps, _ := printTerms(t, history.Query{Gaps: true}, read)
+		if !strings.Contains(withGaps, ":40.000Z  at least "+tc.lasted+" ") {
+			t.Errorf("%s: want %s with gaps too, got\n%s", name, tc.lasted, withGaps)
 		}
 	}
 }

@@ -38,10 +38,23 @@ func (x index) all() iter.Seq2[lockID, []*record] {
 	}
 }
 
-// of iterates over the locks of a target, or over all if the target is empty.
-func (x index) of(target string) iter.Seq2[lockID, []*record] {
-	if target == "" {
-		return x.all()
+// selected iterates over the locks that a query selects.
+func (x index) selected(q Query) iter.Seq2[lockID, []*record] {
+	if q.Target != "" && q.Datname != "" && q.Lock != "" {
+		lock := lockID{q.Target, q.Datname, q.Lock}
+		return func(yield func(lockID, []*record) bool) { yield(lock, x.get(lock)) }
 	}
-	return maps.All(x[target])
+
+	locks := x.all()
+	if q.Target != "" {
+		locks = maps.All(x[q.Target])
+	}
+
+	return func(yield func(lockID, []*record) bool) {
+		for lock, terms := range locks {
+			if q.matches(lock) && !yield(lock, terms) {
+				return
+			}
+		}
+	}
 }

@@ -35,15 +35,34 @@ type Term struct {
 // hasRecordedGaps is [history.Entry.HasRecordedGaps].
 func (t Term) hasRecordedGaps() bool { return t.Gaps != nil }
 
+// LockName returns the name of the term's lock.
+func (t Term) LockName() LockName { return LockName{t.Target, t.Datname, t.Lock} }
+
 // Length returns for how long the holder had the lock. If polls have missed its start or its end, that is a minimum.
 func (t Term) Length() (length time.Duration, isExact bool) {
 	end := t.LastSeen
 	isEndKnown := t.Ongoing
-	if t.End != nil && t.End.Sub(t.LastSeen) < Inexact {
+	if t.End != nil && !t.EndedUnseen() {
 		end = *t.End
 		isEndKnown = true
 	}
 	return end.Sub(t.Start), isEndKnown && t.Start.Sub(deref(t.StartedAfter)) <= Inexact
+}
+
+// EndedUnseen reports whether a term ended during an outage of the database or the exporter. A late End alone does not
+// tell, because LastSeen also lags with slow polls, and for an unverified holder.
+func (t Term) EndedUnseen() bool {
+	if t.End == nil || t.End.Sub(t.LastSeen) < Inexact {
+		return false
+	}
+	if !t.hasRecordedGaps() { // a line without gaps has no outages either
+		return true
+	}
+
+	return slices.ContainsFunc(*t.Gaps, func(g history.Gap) bool {
+		isOutage := g.Cause == history.Unknown && g.End.Sub(g.Start) >= Inexact
+		return isOutage && g.End.After(t.LastSeen) && g.Start.Before(*t.End)
+	})
 }
 
 // Judge returns the gaps of a term, and whether its holder led at any time: Led, Gap if it did not, or Unseen. A term
@@ -52,7 +71,7 @@ func (t Term) Judge() (Kind, []history.Gap) {
 	gaps := t.entry().Gaps
 	isDoubt := func(g history.Gap) bool {
 		return !g.Start.Before(t.Start) && (t.End == nil || g.Start.Before(*t.End)) &&
-			newPeriod(g.Start, g.End, g.Cause, "").Kind == Gap
+			NewPeriod(g.Start, g.End, g.Cause, "").Kind == Gap
 	}
 
 	switch {
@@ -65,12 +84,30 @@ func (t Term) Judge() (Kind, []history.Gap) {
 	}
 }
 
-// Periods returns what the term and its gaps add to a [Timeline], oldest first. They can have holes.
+// Periods returns what the term and its gaps add to a [Timeline], newest first. They can have holes.
 func (t Term) Periods() []Period {
 	e := t.entry()
-	past := Timeline{Now: e.Until().Add(1)}
-	past.paintTerm(&e, &lockwatch.LockState{}, Inexact)
-	return past.Periods
+	holder := Holder{PID: t.PID, ApplicationName: t.ApplicationName}.Name()
+
+	end := t.LastSeen
+	if t.End != nil && (e.HasRecordedGaps() || !t.EndedUnseen()) {
+		end = *t.End
+	}
+	if len(e.Gaps) == 0 && !end.After(t.Start) {
+		end = t.Start.Add(1) // a holder that only one poll saw is still the last leader
+	}
+
+	own := Timeline{periods: make([]Period, 0, 1+len(e.Gaps))}
+	own.Set(NewPeriod(t.Start, end, "", holder))
+	for _, gap := range e.Gaps {
+		if gap.Cause == history.Unknown && t.hasRecordedGaps() {
+			own.Set(NewPeriod(gap.Start, gap.End, gap.Cause, ""))
+		} else {
+			own.Set(NewPeriod(gap.Start, gap.End, gap.Cause, holder))
+		}
+	}
+
+	return own.periods
 }
 
 // entry returns as much of the history's entry as a timeline needs.
@@ -98,28 +135,21 @@ type TermsResponse struct {
 	Next  string `json:"next,omitempty"` // cursor of the next page; empty on the last page
 }
 
-// NewTermsResponse converts a page of the history. A term is ongoing if it is the current one of a lock on these
-// targets.
-func NewTermsResponse(page history.Page, targets []Target) TermsResponse {
-	present := CurrentTerms(targets)
-	response := TermsResponse{Terms: []Term{}, Next: page.Next}
-	response.Terms = append(response.Terms, present.Convert(page)...)
-	return response
-}
-
 // TermSet has the current term of each watched lock.
-type TermSet map[termKey]*lockwatch.Term
-
-type termKey struct{ target, datname, lock string }
+type TermSet map[LockName]*lockwatch.Term
 
 // CurrentTerms returns the terms that are ongoing on the targets.
 func CurrentTerms(targets []Target) TermSet {
 	terms := make(TermSet)
 	for _, target := range targets {
+		isWatched := make(map[string]bool)
+		for _, lock := range target.Locks {
+			isWatched[lock.Name] = true
+		}
+
 		for _, state := range target.Snapshot().Locks {
-			watched := slices.ContainsFunc(target.Locks, func(lock lockwatch.Lock) bool { return lock.Name == state.Lock })
-			if watched && state.Term != nil && !state.HolderGone {
-				terms[termKey{target.Name, state.Term.Datname, state.Term.Lock}] = state.Term
+			if isWatched[state.Lock] && state.Term != nil && !state.HolderGone {
+				terms[LockName{target.Name, state.Term.Datname, state.Term.Lock}] = state.Term
 			}
 		}
 	}
@@ -127,17 +157,17 @@ func CurrentTerms(targets []Target) TermSet {
 	return terms
 }
 
-// Convert converts the terms of a page.
-func (p TermSet) Convert(page history.Page) []Term {
-	terms := make([]Term, len(page.Terms))
+// Convert converts a page of the history. A term is ongoing if it is in the set.
+func (p TermSet) Convert(page history.Page) TermsResponse {
+	response := TermsResponse{Terms: make([]Term, len(page.Terms)), Next: page.Next}
 	for i, entry := range page.Terms {
-		terms[i] = p.newTerm(entry)
+		response.Terms[i] = p.newTerm(entry)
 	}
-	return terms
+	return response
 }
 
 func (p TermSet) newTerm(e history.Entry) Term {
-	current := p[termKey{e.Target, e.Datname, e.Lock}]
+	current := p[LockName{e.Target, e.Datname, e.Lock}]
 	term := Term{
 		Target: e.Target, Datname: e.Datname, Lock: e.Lock,
 		PID: e.Holder.PID, Visible: e.Holder.Visible, ApplicationName: ifKnown(e.Holder, e.Holder.ApplicationName),

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"iter"
 	"slices"
 	"sort"
 	"time"
@@ -12,11 +13,10 @@ import (
 // Inexact is how far apart the two limits of a time can be for it to count as known.
 const Inexact = 10 * time.Second
 
-// Timeline says when a lock had a leader, by the server's clock. The Grafana plugin draws terms by the same rules.
+// Timeline says when a lock had a leader in one database, by the server's clock. The status page and the command terms
+// take all their times from it. The Grafana plugin draws terms by the same rules. The zero value knows nothing.
 type Timeline struct {
-	Now        time.Time
-	Periods    []Period // oldest first, without holes or overlaps, up to Now
-	LastLeader string   // name of the newest holder that led; empty if unknown
+	periods []Period // newest first, without overlaps
 }
 
 // Period is a part of a [Timeline].
@@ -38,98 +38,8 @@ const (
 	Handover             // the few seconds between two holders
 )
 
-// NewTimeline returns the timeline of a lock. terms are its newest terms, newest first. If the lock has no Datname, the
-// timeline is that of the newest term's database.
-func NewTimeline(lock Lock, s lockwatch.Snapshot, terms []history.Entry, now time.Time) Timeline {
-	if lock.Datname == "" && len(terms) > 0 {
-		lock.Datname = terms[0].Datname
-	}
-
-	var state lockwatch.LockState
-	for _, candidate := range s.Locks {
-		if candidate.Lock == lock.Lock && candidate.Datname == lock.Datname {
-			state = candidate
-		}
-	}
-
-	var skew time.Duration // by which the server's clock is ahead
-	if !state.Streak.End.IsZero() {
-		skew = state.Streak.End.Sub(state.SeenAt)
-	}
-	t := Timeline{Now: now.Add(skew)}
-	slack := 3 * min(s.Interval, Inexact) // how far apart two polls can be for the time between them to count as seen
-
-	var last history.Entry
-	for _, e := range slices.Backward(terms) {
-		if e.Datname != lock.Datname {
-			continue
-		}
-		if e.Start.Sub(last.End) <= Inexact && e.Start.Sub(e.StartedAfter) <= slack {
-			t.paint(Period{From: last.Until(), To: e.Start, Kind: Handover})
-		}
-		t.paintTerm(&e, &state, slack)
-		last = e
-	}
-
-	if state.Known {
-		t.paintPresent(&last, &state, deref(lock.LeaderlessSince).Add(skew))
-	}
-	t.fill(slack)
-
-	for _, p := range t.Periods {
-		switch {
-		case p.Kind == Led:
-			t.LastLeader = p.Holder
-		case p.Kind == Unseen && p.Holder != "": // it may have led
-			t.LastLeader = ""
-		}
-	}
-
-	return t
-}
-
-// paintTerm adds a term and its gaps.
-func (t *Timeline) paintTerm(e *history.Entry, state *lockwatch.LockState, slack time.Duration) {
-	holder := holderName(&e.Holder)
-	end := e.LastSeen
-	if !e.End.IsZero() && (e.HasRecordedGaps() || e.End.Sub(e.LastSeen) <= slack) {
-		end = e.End
-	}
-	if len(e.Gaps) == 0 && state.Verdict != lockwatch.VerdictSilent {
-		end = later(end, e.Start.Add(1)) // a holder that only one poll saw is still the last leader
-	}
-
-	if !e.HasRecordedGaps() {
-		t.paint(newPeriod(e.Start, end, history.Presume(&e.Term, state), holder))
-		return
-	}
-
-	t.paint(newPeriod(e.Start, end, "", holder))
-	for _, gap := range e.Gaps {
-		if gap.Cause == history.Unknown {
-			t.paint(newPeriod(gap.Start, gap.End, gap.Cause, ""))
-		} else {
-			t.paint(newPeriod(gap.Start, gap.End, gap.Cause, holder))
-		}
-	}
-}
-
-// paintPresent continues the known state of the lock up to now. last is its newest term, or zero.
-func (t *Timeline) paintPresent(last *history.Entry, state *lockwatch.LockState, leaderlessSince time.Time) {
-	from := last.Until()
-	holder := ""
-	if state.Term != nil {
-		from = later(from, state.Term.Start)
-		holder = holderName(&state.Term.Holder)
-	}
-	if !last.HasRecordedGaps() && !state.Verdict.Leads() {
-		from = leaderlessSince
-	}
-
-	t.paint(newPeriod(from, t.Now, history.CauseOf(state), holder))
-}
-
-func newPeriod(from, to time.Time, cause history.Cause, holder string) Period {
+// NewPeriod returns a period that has the cause. Without a cause, the holder led.
+func NewPeriod(from, to time.Time, cause history.Cause, holder string) Period {
 	switch cause {
 	case "":
 		return Period{From: from, To: to, Kind: Led, Holder: holder}
@@ -143,86 +53,160 @@ func newPeriod(from, to time.Time, cause history.Cause, holder string) Period {
 	return Period{From: from, To: to, Kind: Gap, Holder: holder, Cause: lockwatch.Verdict(cause)}
 }
 
-func holderName(h *lockwatch.Holder) string { return shortName(&h.ApplicationName, h.PID) }
+// Length returns how long the period is.
+func (p Period) Length() time.Duration { return p.To.Sub(p.From) }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
+// IsUnrecorded reports whether no poll saw the lock in the period.
+func (p Period) IsUnrecorded() bool { return p.Kind == Unseen && p.Holder == "" }
+
+// Within returns the part of the period between the two times. Its length is not positive if there is none.
+func (p Period) Within(from, to time.Time) Period {
+	if from.After(p.From) {
+		p.From = from
 	}
-	return a
+	if to.Before(p.To) {
+		p.To = to
+	}
+	return p
 }
 
-// paint adds a period, which replaces what the timeline has for that time.
-func (t *Timeline) paint(p Period) {
-	if p.To.After(t.Now) {
-		p.To = t.Now
+// Add adds a term with its gaps. Add the terms of a lock newest first.
+//
+// Terms overlap if the exporter has watched another key or cluster for a while. The newer term then counts, except for
+// the time in which no poll saw it.
+func (t *Timeline) Add(term Term) {
+	for _, p := range term.Periods() {
+		t.paint(p, Period.IsUnrecorded)
 	}
-	if !p.From.Before(p.To) {
+}
+
+// Set replaces what the timeline has for the time of the period.
+func (t *Timeline) Set(p Period) { t.paint(p, func(Period) bool { return true }) }
+
+// paint adds the period where the timeline has nothing, or has a period that may be replaced.
+func (t *Timeline) paint(p Period, mayReplace func(Period) bool) {
+	if p.Length() <= 0 {
 		return
 	}
 
-	first := sort.Search(len(t.Periods), func(i int) bool { return t.Periods[i].To.After(p.From) })
-	end := sort.Search(len(t.Periods), func(i int) bool { return !t.Periods[i].From.Before(p.To) })
+	first := sort.Search(len(t.periods), func(i int) bool { return t.periods[i].From.Before(p.To) })
+	end := sort.Search(len(t.periods), func(i int) bool { return !t.periods[i].To.After(p.From) })
 
-	parts := []Period{p}
-	if first < end {
-		if before := t.Periods[first]; before.From.Before(p.From) {
-			before.To = p.From
-			parts = []Period{before, p}
-		}
-		if after := t.Periods[end-1]; after.To.After(p.To) {
-			after.From = p.To
-			parts = append(parts, after)
+	parts := make([]Period, 0, 4)
+	var older Period // what remains of a replaced period before p
+	rest := p
+	for _, old := range t.periods[first:end] {
+		if mayReplace(old) {
+			parts = append(parts, old.Within(p.To, old.To))
+			older = old.Within(old.From, p.From)
+		} else {
+			parts = append(parts, rest.Within(old.To, rest.To), old)
+			rest.To = old.From
 		}
 	}
 
-	t.Periods = slices.Replace(t.Periods, first, end, parts...)
+	parts = slices.DeleteFunc(append(parts, rest, older), func(part Period) bool { return part.Length() <= 0 })
+	t.periods = slices.Replace(t.periods, first, end, parts...)
 }
 
-// fill closes the holes, and joins equal neighbours. A hole of at most slack is the time between two polls.
-func (t *Timeline) fill(slack time.Duration) {
-	var filled []Period
-	add := func(p Period) {
-		n := len(filled) - 1
-		if n >= 0 && filled[n].Kind == p.Kind && filled[n].Holder == p.Holder && filled[n].Cause == p.Cause {
-			filled[n].To = p.To
-		} else if p.From.Before(p.To) {
-			filled = append(filled, p)
-		}
+// Span returns when the timeline begins and ends. Both are zero if it is empty.
+func (t *Timeline) Span() (begin, end time.Time) {
+	if len(t.periods) == 0 {
+		return begin, end
 	}
+	return t.periods[len(t.periods)-1].From, t.periods[0].To
+}
 
-	for i, p := range t.Periods {
-		if i > 0 {
-			hole := Period{From: t.Periods[i-1].To, To: p.From, Kind: Handover}
-			if hole.To.Sub(hole.From) > slack {
-				hole.Kind = Unseen
+// Periods returns the periods newest first, without holes. It joins equal neighbours.
+func (t *Timeline) Periods() iter.Seq[Period] {
+	return func(yield func(Period) bool) {
+		if len(t.periods) == 0 {
+			return
+		}
+
+		pending := t.periods[0]
+		for _, next := range t.periods[1:] {
+			for _, p := range [...]Period{holeBetween(next, pending), next} {
+				switch {
+				case p.Length() <= 0:
+				case p.Kind == pending.Kind && p.Holder == pending.Holder && p.Cause == pending.Cause:
+					pending.From = p.From
+				case yield(pending):
+					pending = p
+				default:
+					return
+				}
 			}
-			add(hole)
 		}
-		add(p)
-	}
 
-	if n := len(filled); n > 0 {
-		add(Period{From: filled[n-1].To, To: t.Now, Kind: Unseen})
+		yield(pending)
 	}
-
-	t.Periods = filled
 }
 
-// Leaderless returns for how long nobody has led, and whether polls saw a leader just before that time.
-func (t Timeline) Leaderless() (length time.Duration, isExact bool) {
-	since := t.Now
-	isUnbroken := true
-	for _, p := range slices.Backward(t.Periods) {
+// holeBetween returns the time that no term accounts for. A short one is the time between two polls.
+func holeBetween(older, newer Period) Period {
+	hole := Period{From: older.To, To: newer.From, Kind: Handover}
+	if hole.Length() > Inexact {
+		hole.Kind = Unseen
+	}
+	return hole
+}
+
+// Total has the sums of a timeline for the time from From to To.
+type Total struct {
+	From, To   time.Time
+	Leaderless time.Duration // gaps and handovers
+	Unknown    time.Duration
+}
+
+// Total adds up that part of the time between from and to which the timeline covers.
+func (t *Timeline) Total(from, to time.Time) Total {
+	var covered Period
+	covered.From, covered.To = t.Span()
+	covered = covered.Within(from, to)
+
+	total := Total{From: covered.From, To: covered.To}
+	for p := range t.Periods() {
+		switch length := max(0, p.Within(from, to).Length()); p.Kind {
+		case Gap, Handover:
+			total.Leaderless += length
+		case Unseen:
+			total.Unknown += length
+		}
+	}
+
+	return total
+}
+
+// LastLeader returns the name of the newest holder that led. It is empty if that is unknown.
+func (t *Timeline) LastLeader() string {
+	for p := range t.Periods() {
 		switch {
 		case p.Kind == Led:
-			return t.Now.Sub(since), since.Sub(p.To) <= Inexact
-		case p.Kind == Unseen:
-			isUnbroken = false
-		case p.Kind == Gap && isUnbroken:
-			since = p.From
+			return p.Holder
+		case p.Kind == Unseen && !p.IsUnrecorded(): // its holder may have led
+			return ""
+		}
+	}
+	return ""
+}
+
+// Leaderless returns for how long polls have seen no leader since the last one. That leaves out the time without polls,
+// as during a restart of the exporter, and is then a minimum.
+func (t *Timeline) Leaderless() (length time.Duration, isExact bool) {
+	var unrecorded time.Duration
+	for p := range t.Periods() {
+		switch {
+		case p.Kind == Led:
+			return length, unrecorded == 0
+		case p.IsUnrecorded():
+			unrecorded += p.Length()
+		case p.Kind == Unseen: // its holder may have led
+			return length, false
+		default:
+			length += p.Length()
 		}
 	}
 
-	return t.Now.Sub(since), false
+	return length, false
 }

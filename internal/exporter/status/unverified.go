@@ -13,16 +13,19 @@ func (l Lock) WhyUnverified() string {
 		return ""
 	}
 
-	repair := GrantStats
+	return l.Holder.Name() + " is unverified, because the exporter cannot see whether it is active: " + l.HowToVerify()
+}
+
+// HowToVerify says what lets the exporter see whether an unverified holder is active.
+func (l Lock) HowToVerify() string {
 	switch l.Unverified {
 	case lockwatch.MissingFunction:
-		repair = "grant EXECUTE on " + string(l.Unverified) + " to the exporter's role"
+		return "grant EXECUTE on " + string(l.Unverified) + " to the exporter's role"
 	case lockwatch.MissingTracking:
-		repair = "turn on " + string(l.Unverified) + " for the holder's session"
-	case lockwatch.MissingRole:
+		return "turn on " + string(l.Unverified) + " for the holder's session"
+	default:
+		return GrantStats
 	}
-
-	return l.Holder.Name() + " is unverified, because the exporter cannot see whether it is active: " + repair
 }
 
 // LacksOnlyDetails reports whether pg_read_all_stats would show more of a holder that is not unverified.

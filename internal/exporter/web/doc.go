@@ -12,11 +12,9 @@
 //
 // # The status page
 //
-// Locks without a leader come first. The timeline draws the time of an unverified holder as unknown. It draws a short
-// gap wider than it was, so a list below it has the five newest gaps with their real length.
-//
-// A failing, interrupted or overdue job is red, and so is the section of its lock. A paused job is amber, and so is one
-// that is still running 15 minutes after it was due.
+// The page judges services, as the alerts do. A view is a lock as one target sees it, and a card joins the views of one
+// election of a service. Each card gets its past from a status.Timeline, then its jobs, its headline and its advice.
+// docs/exporter.md says what the colours mean.
 //
 // # Invariants
 //

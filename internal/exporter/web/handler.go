@@ -89,7 +89,7 @@ func (h *handler) terms(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	writeJSON(w, status.NewTermsResponse(page, h.cfg.Targets()))
+	writeJSON(w, status.CurrentTerms(h.cfg.Targets()).Convert(page))
 }
 
 // termsQuery parses the parameters of /api/v1/terms.

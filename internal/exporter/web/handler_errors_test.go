@@ -66,7 +66,6 @@ func TestErrorResponsesAreShort(t *testing.T) {
 		"/api/v1/terms?from=" + long:        "not an RFC 3339 time",
 		"/api/v1/terms?gaps=" + long:        "neither true nor false",
 		"/api/v1/terms?limit=" + long:       "not an integer",
-		"/?range=" + long:                   "not a duration",
 		"/api/" + strings.Repeat("<", 4000): "unknown, see /api/v1/openapi.yaml",
 	} {
 		got := r.get(path)

@@ -78,18 +78,18 @@ func TestHoldersOmitInvisibleDetails(t *testing.T) {
 		{
 			lockwatch.Holder{PID: 7},
 			map[string]any{"visible": false},
-			"backend 7 (other details not visible)", "Application name none User not visible Backend PID 7",
+			"backend 7 (other details not visible)", "User not visible Client not visible",
 		},
 		{
 			lockwatch.Holder{PID: 7, ApplicationName: "shop/api-1", Usename: "api"},
 			map[string]any{"visible": false, "application_name": "shop/api-1", "usename": "api"},
 			"backend 7, shop/api-1, api (other details not visible)",
-			"api-1 leads , for 0 seconds Application name shop/api-1 User api Backend PID 7",
+			"User api Client not visible",
 		},
 		{
 			lockwatch.Holder{PID: 7, Visible: true, Usename: "api"},
 			map[string]any{"visible": true, "application_name": "", "usename": "api", "client_addr": ""},
-			"backend 7, api", "Application name none User api Client Unix socket",
+			"backend 7, api", "User api Client Unix socket",
 		},
 	} {
 		s := heldBy(7, "", time.Now(), true)
@@ -123,10 +123,11 @@ func TestPreparedTransactionHasAWayOut(t *testing.T) {
 		t.Errorf("in words %q, want %q", got, want)
 	}
 	page := strings.ReplaceAll(pageText(r.get("/")), "&#39;", "'")
-	for _, text := range []string{lock.Why(), page} {
-		if !strings.Contains(text, "run ROLLBACK PREPARED 'it''s' or COMMIT PREPARED 'it''s' in database "+lock.Datname+",") {
-			t.Errorf("no way out in\n%s", text)
-		}
+	if !strings.Contains(lock.Why(), "run ROLLBACK PREPARED 'it''s' or COMMIT PREPARED 'it''s' in database db,") {
+		t.Errorf("no way out in %q", lock.Why())
+	}
+	if !strings.Contains(page, "in database db as the role app: ROLLBACK PREPARED 'it''s';") {
+		t.Errorf("no way out in\n%s", page)
 	}
 	if strings.Contains(strings.ToLower(r.get("/").Body.String()), "backend 0") || strings.Contains(page, "not visible") {
 		t.Errorf("the page shows a backend:\n%s", page)
@@ -135,7 +136,7 @@ func TestPreparedTransactionHasAWayOut(t *testing.T) {
 
 func TestUnknownLocksHaveAReason(t *testing.T) {
 	now := time.Now()
-	target := status.Target{Name: "one", Locks: []lockwatch.Lock{{Name: "leader", Databases: []string{"db", "gone"}}}}
+	target := status.Target{Name: "one", Locks: []lockwatch.Lock{{Name: lockName, Databases: []string{"db", "gone"}}}}
 	for want, change := range map[string]func(*lockwatch.Snapshot){
 		"held  | unknown database not found: gone": func(*lockwatch.Snapshot) {},
 		"unknown the holder is gone, and the next one is not known yet | unknown database not found: gone": func(

@@ -18,6 +18,8 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
+const lockName = "background-leader"
+
 // source provides the snapshots that a test sets.
 type source struct {
 	mu       sync.Mutex
@@ -36,9 +38,11 @@ type rig struct {
 	targets []status.Target
 	sources map[string]*source // by target
 	handler http.Handler
+
+	maxHandover time.Duration // for watch
 }
 
-func newRig(t *testing.T, targets ...string) *rig {
+func newRig(t testing.TB, targets ...string) *rig {
 	t.Helper()
 	store := history.Open(history.Config{})
 	t.Cleanup(func() {
@@ -46,13 +50,14 @@ func newRig(t *testing.T, targets ...string) *rig {
 			t.Error(err)
 		}
 	})
-	r := &rig{store: store, sources: make(map[string]*source)}
+	r := &rig{store: store, sources: make(map[string]*source), maxHandover: 5500 * time.Millisecond}
 	notPolled := lockwatch.Snapshot{Err: errors.New("the target was not polled yet")}
 	for _, name := range targets {
 		r.sources[name] = &source{snapshot: notPolled}
 		r.targets = append(r.targets, status.Target{
 			Name: name, Labels: map[string]string{"deployment": name}, Snapshot: r.sources[name].Snapshot,
-			Locks: []lockwatch.Lock{{Name: "leader", Key: lockkey.BackgroundLeader()}},
+			Locks:     []lockwatch.Lock{{Name: lockName, Key: lockkey.BackgroundLeader()}},
+			HadLeader: func(datname, lock string) bool { return store.HadLeader(name, datname, lock) },
 		})
 	}
 	r.handler = web.New(web.Config{
@@ -63,7 +68,7 @@ func newRig(t *testing.T, targets ...string) *rig {
 }
 
 // poll sets the snapshot of a target, as a watcher does after a poll.
-func (r *rig) poll(t *testing.T, target string, s lockwatch.Snapshot) {
+func (r *rig) poll(t testing.TB, target string, s lockwatch.Snapshot) {
 	t.Helper()
 	s.At, s.Interval = time.Now(), time.Second
 	source := r.sources[target]
@@ -81,13 +86,13 @@ func heldBy(pid uint32, name string, start time.Time, begun bool, ended ...lockw
 		Visible: true, Foreign: name == "psql",
 	}
 	term := lockwatch.Term{
-		Datname: "db", Lock: "leader", Holder: holder, StartedAfter: start.Add(-time.Second),
+		Datname: "db", Lock: lockName, Holder: holder, StartedAfter: start.Add(-time.Second),
 		Start: start, LastSeen: start,
 	}
 	s := lockwatch.Snapshot{
 		LastSuccess: time.Now(), ServerLocks: 12,
 		Locks: []lockwatch.LockState{{
-			Datname: "db", Lock: "leader", Known: true, Holders: 1, Waiters: 2, Term: &term, Terms: 1,
+			Datname: "db", Lock: lockName, Known: true, Holders: 1, Waiters: 2, Term: &term, Terms: 1,
 			Activity: lockwatch.Activity{HeartbeatAge: new(1500 * time.Millisecond), HasTerm: name != "psql"},
 			Verdict:  lockwatch.VerdictLeads,
 		}},
@@ -104,7 +109,7 @@ func heldBy(pid uint32, name string, start time.Time, begun bool, ended ...lockw
 
 // free returns the snapshot of a lock that is unheld since the last of these terms ended.
 func free(changes ...lockwatch.Term) lockwatch.Snapshot {
-	state := lockwatch.LockState{Datname: "db", Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree}
+	state := lockwatch.LockState{Datname: "db", Lock: lockName, Known: true, Verdict: lockwatch.VerdictFree}
 	if len(changes) > 0 {
 		state.OpenGap = lockwatch.Gap{Start: changes[len(changes)-1].End, Cause: lockwatch.VerdictFree}
 	}

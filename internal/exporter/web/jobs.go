@@ -20,14 +20,17 @@ type JobsResponse struct {
 	Problems []jobs.Problem `json:"problems"`
 }
 
-// withJobs refreshes the jobs that a request selects, and then calls next. Put it in front of the semaphore, so that no
+// withJobs refreshes the jobs that an address selects, and then calls next. Put it in front of the semaphore, so that no
 // other request waits meanwhile.
-func (h *handler) withJobs(patience time.Duration, next http.Handler) http.Handler {
+func (h *handler) withJobs(patience time.Duration, selected func(*url.URL) url.Values, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		jobs.Refresh(r.Context(), h.readers(r.URL.Query()), patience)
+		jobs.Refresh(r.Context(), h.readers(selected(r.URL)), patience)
 		next.ServeHTTP(w, r)
 	})
 }
+
+// allTargets selects all jobs, whatever the address says.
+func allTargets(*url.URL) url.Values { return nil }
 
 // readers returns the readers of the targets that the parameters select.
 func (h *handler) readers(names url.Values) (selected []*jobs.Reader) {

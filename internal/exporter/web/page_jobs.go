@@ -1,14 +1,10 @@
 package web
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
-	"github.com/plexsphere/leader-exporter/internal/exporter/status"
-	"github.com/plexsphere/leader-exporter/internal/jobtable"
 )
 
 // A table has up to maxTableJobs rows. All tables share maxPageJobs, but each gets at least minTableJobs.
@@ -18,88 +14,140 @@ const (
 	maxPageJobs  = 500
 )
 
-// jobTable has the jobs of one election in one database.
-type jobTable struct {
-	Deployment string     // see [lockRow.Deployment]
-	Jobs       []jobs.Job // problems first
-	Now        time.Time  // by the server's clock
-	rows       int
+const (
+	// maxOtherTables is the maximum number of elections without a card. The owner of a table decides how many it has.
+	maxOtherTables = 20
+	// maxJobNotes is the maximum number of problems with reading jobs on one card.
+	maxJobNotes = 5
+)
+
+// jobsPlace is where the jobs of an election are stored. Each target on that server can read them.
+type jobsPlace struct {
+	server       server
+	datname, key string
 }
 
-// jobNotes has the problems with reading jobs that stand under one lock.
+func (v *view) jobsPlace() jobsPlace { return jobsPlace{v.server(), v.name().Datname, v.Key} }
+
+// jobNotes has the problems with reading jobs that stand on one card.
 type jobNotes struct {
 	Shown []jobs.Problem
 	More  int
 }
 
-// addJobs puts the jobs of each election under its lock. Jobs whose lock is not on the page get a place of their own.
-func (p *page) addJobs(readers []*jobs.Reader) {
-	type election struct{ target, datname, key string }
-	var order []election
-	tables := make(map[election]*jobTable)
+// addJobs puts the jobs of each election on its card. Jobs whose election has no card get a place of their own, which
+// names no deployment: the target that has read them may watch another service.
+func (p *page) addJobs(readers []*jobs.Reader, views []*view) {
+	servers := make(map[string]server) // by target
+	for _, v := range views {
+		servers[v.Target] = v.server()
+	}
+
+	var order []jobsPlace
+	var problems []jobs.Problem
+	readings := make(map[jobsPlace][]*jobTable) // one for each target that has read them
 	for _, reader := range readers {
 		list := reader.List()
-		for _, problem := range list.Problems {
-			p.addJobsProblem(problem)
-		}
+		problems = append(problems, list.Problems...)
 
-		for _, job := range list.Jobs {
-			e := election{job.Target, job.Datname, job.Key}
-			if tables[e] == nil {
-				tables[e] = &jobTable{Now: list.Now}
-				order = append(order, e)
+		for _, table := range splitJobs(list) {
+			place := jobsPlace{servers[reader.Target()], table.Jobs[0].Datname, table.Jobs[0].Key}
+			if readings[place] == nil {
+				order = append(order, place)
 			}
-			tables[e].Jobs = append(tables[e].Jobs, job)
+			readings[place] = append(readings[place], table)
 		}
 	}
 
-	deployments := make(map[string]string)
-	for _, row := range p.Locks {
-		deployments[row.Target] = row.Deployment()
+	rows := max(minTableJobs, min(maxTableJobs, maxPageJobs/max(1, len(order))))
+	p.addJobsToCards(readings, rows)
+	p.addOtherJobs(order, readings, rows)
+	p.addJobNotes(problems)
+}
+
+// splitJobs returns a table for each election in each database.
+func splitJobs(list jobs.List) (tables []*jobTable) {
+	byPlace := make(map[jobsPlace]*jobTable)
+	for _, job := range list.Jobs {
+		place := jobsPlace{datname: job.Datname, key: job.Key}
+		if byPlace[place] == nil {
+			byPlace[place] = &jobTable{Now: list.Now}
+			tables = append(tables, byPlace[place])
+		}
+		byPlace[place].Jobs = append(byPlace[place].Jobs, job)
 	}
 
-	for e, table := range tables {
+	for _, table := range tables {
 		slices.SortStableFunc(table.Jobs, func(a, b jobs.Job) int { return b.Shown.Urgency() - a.Shown.Urgency() })
-		table.Deployment = deployments[e.target]
-		table.rows = max(minTableJobs, min(maxTableJobs, maxPageJobs/len(tables)))
-		p.troubledJobs += table.troubled()
+	}
+	return tables
+}
+
+// addJobsToCards gives each card the jobs of its election, and removes those from the readings.
+func (p *page) addJobsToCards(readings map[jobsPlace][]*jobTable, rows int) {
+	type shownJobs struct {
+		service service
+		place   jobsPlace
+	}
+	isShown := make(map[shownJobs]bool)
+
+	for _, c := range p.Cards {
+		shown := shownJobs{c.service(), c.jobsPlace()}
+		tables := readings[shown.place]
+		if len(tables) == 0 || isShown[shown] {
+			continue
+		}
+		isShown[shown] = true
+
+		// The card's own target is the likeliest to have all privileges for these tables.
+		own := slices.IndexFunc(tables, func(t *jobTable) bool { return t.Jobs[0].Target == c.Target })
+		c.Jobs = new(*tables[max(0, own)])
+		c.Jobs.rows = rows
+		c.Jobs.hasOneLeader = c.hasOneLeader()
 	}
 
-	for i := range p.Locks {
-		row := &p.Locks[i]
-		e := election{row.Target, row.Datname, row.Key}
-		row.Jobs = tables[e]
-		delete(tables, e)
-	}
-
-	const most = 20 // the owner of the table decides how many elections it has
-	for _, e := range order {
-		switch {
-		case tables[e] == nil:
-		case len(p.OtherJobs) < most:
-			p.OtherJobs = append(p.OtherJobs, tables[e])
-		default:
-			p.OmittedJobs += len(tables[e].Jobs)
+	for _, c := range p.Cards {
+		for _, v := range c.views {
+			delete(readings, v.jobsPlace())
 		}
 	}
 }
 
-// addJobsProblem puts the problem under a lock in its database, or else under the first lock of its target.
-func (p *page) addJobsProblem(problem jobs.Problem) {
-	const most = 5
-	isOfTarget := func(l lockRow) bool { return l.Target == problem.Target }
-	i := slices.IndexFunc(p.Locks, func(l lockRow) bool { return isOfTarget(l) && l.Datname == problem.Datname })
-	if i < 0 {
-		i = slices.IndexFunc(p.Locks, isOfTarget)
+// addOtherJobs adds the jobs that are left, those in trouble first.
+func (p *page) addOtherJobs(order []jobsPlace, readings map[jobsPlace][]*jobTable, rows int) {
+	var others []*jobTable
+	for _, place := range order {
+		if tables := readings[place]; len(tables) > 0 {
+			tables[0].rows = rows
+			others = append(others, tables[0])
+		}
 	}
-	if i < 0 || problem.Kind == jobs.Vague {
-		return
+	slices.SortStableFunc(others, func(a, b *jobTable) int { return cmp.Compare(a.tone(), b.tone()) })
+
+	p.OtherJobs = others[:min(len(others), maxOtherTables)]
+	for _, table := range others[len(p.OtherJobs):] {
+		p.OmittedJobs += len(table.Jobs)
+	}
+}
+
+// addJobNotes puts each problem on a card of its target: on one in its database, or else on the first.
+func (p *page) addJobNotes(problems []jobs.Problem) {
+	type database struct{ target, datname string }
+	first := make(map[database]*card)
+	for _, c := range slices.Backward(p.Cards) {
+		first[database{c.Target, c.Datname}] = c
+		first[database{target: c.Target}] = c
 	}
 
-	if notes := &p.Locks[i].JobNotes; len(notes.Shown) < most {
-		notes.Shown = append(notes.Shown, problem)
-	} else {
-		notes.More++
+	for _, problem := range problems {
+		c := cmp.Or(first[database{problem.Target, problem.Datname}], first[database{target: problem.Target}])
+		switch {
+		case c == nil || problem.Kind == jobs.Vague:
+		case len(c.JobNotes.Shown) < maxJobNotes:
+			c.JobNotes.Shown = append(c.JobNotes.Shown, problem)
+		default:
+			c.JobNotes.More++
+		}
 	}
 }
 
@@ -109,97 +157,4 @@ func jobsLead(p jobs.Problem) string {
 		return "Cannot show all about scheduled jobs"
 	}
 	return "Cannot show scheduled jobs"
-}
-
-// urgency is that of the most urgent job. It is 0 without jobs.
-func (t *jobTable) urgency() int {
-	if t == nil {
-		return 0
-	}
-	return t.Jobs[0].Shown.Urgency()
-}
-
-// troubled returns the number of jobs whose work stands still.
-func (t *jobTable) troubled() int {
-	if n := slices.IndexFunc(t.Jobs, func(j jobs.Job) bool { return !j.State.IsProblem() }); n >= 0 {
-		return n
-	}
-	return len(t.Jobs)
-}
-
-// Trouble says how many jobs have problems. It is empty if none has.
-func (t *jobTable) Trouble() string {
-	if t == nil {
-		return ""
-	}
-	return trouble(t.troubled())
-}
-
-func trouble(jobs int) string {
-	switch jobs {
-	case 0:
-		return ""
-	case 1:
-		return "1 job has a problem"
-	default:
-		return fmt.Sprint(jobs, " jobs have problems")
-	}
-}
-
-// HasSeveralSchemas reports whether the name alone may not identify a job.
-func (t *jobTable) HasSeveralSchemas() bool {
-	return slices.ContainsFunc(t.Jobs, func(j jobs.Job) bool { return j.Schema != t.Jobs[0].Schema })
-}
-
-// Shown returns the jobs that get a row.
-func (t *jobTable) Shown() []jobs.Job { return t.Jobs[:min(len(t.Jobs), t.rows)] }
-
-// More returns the number of jobs that get no row.
-func (t *jobTable) More() int { return len(t.Jobs) - len(t.Shown()) }
-
-// Counts says how many jobs are in each state, such as "1 failing, 12 ok".
-func (t *jobTable) Counts() string {
-	var states []jobtable.State
-	count := make(map[jobtable.State]int)
-	for _, job := range t.Jobs {
-		count[job.Shown]++
-		if !slices.Contains(states, job.Shown) {
-			states = append(states, job.Shown)
-		}
-	}
-
-	var parts []string
-	for _, state := range states {
-		parts = append(parts, fmt.Sprint(count[state], " ", state))
-	}
-	return strings.Join(parts, ", ")
-}
-
-// Relative says how far a time is from now, such as "in 3 hours".
-func (t *jobTable) Relative(at time.Time) string {
-	if at.After(t.Now) {
-		return "in " + age(at, t.Now)
-	}
-	return age(t.Now, at) + " ago"
-}
-
-// Tone returns the colour of a job's state. Only a replica knows how long a run may take, so a long one is not green.
-// It counts from the due time, because each rollout begins a run that hangs anew.
-func (t *jobTable) Tone(j jobs.Job) tone {
-	switch {
-	case j.State.IsProblem():
-		return toneBad
-	case j.Shown == jobtable.Late, j.State == jobtable.Paused, j.Running && t.Now.Sub(j.NextDue) > jobtable.OverdueAfter:
-		return toneUnsure
-	default:
-		return toneGood
-	}
-}
-
-// took formats the length of an attempt.
-func took(seconds float64) string {
-	if seconds < 1 {
-		return fmt.Sprintf("%.0f ms", max(1, 1000*seconds))
-	}
-	return status.Duration(seconds)
 }

@@ -15,7 +15,10 @@ import (
 )
 
 // pageText returns the text of the status page, without its tags.
-func pageText(response *httptest.ResponseRecorder) string { return plainText(response.Body.String()) }
+func pageText(response *httptest.ResponseRecorder) string {
+	_, afterScript, _ := strings.Cut(response.Body.String(), "</script>")
+	return plainText(afterScript)
+}
 
 func plainText(html string) string {
 	plain := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(html, " ")
@@ -39,14 +42,13 @@ func TestStatusPageShowsWhoLeadsOrWhyThatIsUnknown(t *testing.T) {
 	response := r.get("/")
 	got := pageText(response)
 	for _, want := range []string{
-		"Database db , lock leader , key 1886156915/1 , target held plexsphere-1 leads , for 25 hours",
-		"First seen " + start.UTC().Format("2006-01-02 15:04 UTC") + " Last statement 1 second ago " +
-			"Waiting sessions 2",
+		"Database db , lock background-leader , key 1886156915/1 , target held plexsphere-1 leads , for 25 hours",
+		"Client 10.0.0.7 Last statement 1 second ago Waiting sessions 2",
 		"target free No leader for at least 49 minutes Last leader: api",
 		"api 8 " + ended.Start.UTC().Format("2006-01-02 15:04:05 UTC") + " between ",
 		"Reason: 3 sessions share the lock, which only one replica can hold.",
 		"Unknown who leads Reason: connection refused.",
-		"Lock leader , key 1886156915/1 , target new Unknown who leads Reason: the target was not polled yet.",
+		"Lock background-leader , key 1886156915/1 , target new Unknown who leads Reason: the target was not polled yet.",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page lacks %q:\n%s", want, got)
@@ -82,12 +84,31 @@ func TestCardNamesTheDeploymentOfItsTarget(t *testing.T) {
 	}
 }
 
-func TestPageRejectsBadRanges(t *testing.T) {
+// Pagers and chats add parameters to a link, and people type ranges.
+func TestPageOpensFromAnyLink(t *testing.T) {
 	r := newRig(t, "one")
-	for _, wrong := range []string{"1s", "yesterday", "9999h", "-1h"} {
-		if response := r.get("/?range=" + wrong); response.Code != http.StatusBadRequest ||
-			!strings.Contains(response.Body.String(), "parameter range") {
-			t.Errorf("range %s: %d", wrong, response.Code)
+	r.poll(t, "one", heldBy(7, "api", time.Now(), true))
+
+	for query, want := range map[string]string{
+		"utm_source=pager&target=other&a=%zz;b": "24 hours",
+		"range=7d&utm_source=pager":             "7 days",
+		"range=168h":                            "7 days",
+		"range=60m&range=7d":                    "1 hour",
+		"range=":                                "24 hours",
+		"range=1s":                              "24 hours, with a note",
+		"range=91d":                             "24 hours, with a note",
+		"range=-1h":                             "24 hours, with a note",
+		"range=" + strings.Repeat("<", 4000):    "24 hours, with a note",
+	} {
+		response := r.get("/?" + query)
+		body := response.Body.String()
+
+		got := regexp.MustCompile(`aria-current="true">([^<]*)`).FindStringSubmatch(body)[1]
+		if strings.Contains(body, "is not a duration from 1m to 90d") {
+			got += ", with a note"
+		}
+		if response.Code != http.StatusOK || got != want || !strings.Contains(body, "api leads") || len(body) > 5000 {
+			t.Errorf("%.40s: %d with %d bytes for %s, want %s", query, response.Code, len(body), got, want)
 		}
 	}
 }
@@ -102,7 +123,7 @@ func TestUnknownPathsAndMethodsAreRejected(t *testing.T) {
 			t.Errorf("%s: %d, %q", path, response.Code, response.Header().Get("Content-Type"))
 		}
 	}
-	if !strings.Contains(pageText(r.get("/")), "No locks are watched.") {
+	if !strings.Contains(pageText(r.get("/")), "No locks are watched") {
 		t.Error("a page without targets does not say so")
 	}
 	for _, path := range []string{"/nothing", "/static/nothing.js"} {
@@ -127,49 +148,6 @@ func TestUnknownPathsAndMethodsAreRejected(t *testing.T) {
 	if got := r.get("/api/v1/terms?from=2026-12-01T00:00:00Z&to=%zz&lock=a").Body.String(); !strings.Contains(got,
 		`query: \"to=%zz\": `+escapeError("%zz")) {
 		t.Errorf("a malformed query: %s", got)
-	}
-}
-
-// A lock with very many terms does not shorten the timelines of the others.
-func TestTimelineOfABusyLockIsTruncated(t *testing.T) {
-	r := newRig(t, "quiet", "busy")
-	term := heldBy(1, "quiet-one", time.Now().Add(-2*time.Hour), true).Changes[0]
-	term.LastSeen, term.End = term.Start, term.Start.Add(time.Second)
-	r.poll(t, "quiet", free(term))
-	term.Holder.ApplicationName = "busy-one"
-	var many []lockwatch.Term
-	for i := range 10_500 { // more than the page reads for one lock
-		term.Start = time.Now().Add(-time.Hour + time.Duration(i)*time.Millisecond)
-		term.LastSeen, term.End = term.Start, term.Start.Add(time.Microsecond)
-		many = append(many, term)
-	}
-	r.poll(t, "busy", free(many...))
-	quiet, busy, _ := strings.Cut(pageText(r.get("/")), "target busy")
-	const cut = "The timeline shows only the newest terms"
-	if !strings.Contains(quiet, "quiet-one, ") || strings.Contains(quiet, cut) {
-		t.Errorf("the quiet lock: %s", quiet)
-	}
-	if got := strings.Count(busy, "busy-one, "); got != 1000 || !strings.Contains(busy, cut) {
-		t.Errorf("the busy lock has %d bars, want 1000, and that there are more", got)
-	}
-}
-
-func TestStatusPageBeginsWithWhoLeads(t *testing.T) {
-	for beginning, targets := range map[string][]string{
-		"Deployment held Database db , lock leader , key 1886156915/1 , target held api-1 leads": {"held"},
-		"1 of 2 locks have a leader": {"held", "new"},
-	} {
-		r := newRig(t, targets...)
-		r.poll(t, "held", heldBy(7, "api-1", time.Now(), true))
-		_, body, _ := strings.Cut(r.get("/").Body.String(), "<body>")
-
-		if got := strings.TrimSpace(plainText(body)); !strings.HasPrefix(got, beginning) {
-			t.Errorf("the page does not begin with %q:\n%s", beginning, got)
-		}
-		belowLocks := body[strings.LastIndex(body, "</section>"):]
-		if !strings.Contains(belowLocks, "To detect two leaders") {
-			t.Errorf("the sentence about two leaders is not below the locks:\n%s", body)
-		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/pprof"
+	"net/url"
 	"runtime"
 	"sync"
 	"time"
@@ -31,6 +32,10 @@ type Config struct {
 	Pprof   bool                        // serve profiles of this process
 	Version string                      // for the status page
 	Logger  *slog.Logger
+
+	// ConfigFile is the absolute path of the exporter's file, for the commands that the status page shows. It is empty if
+	// the environment configures the exporter.
+	ConfigFile string
 }
 
 // History provides the recorded terms without waiting for the disk. [history.Store] implements it.
@@ -51,7 +56,7 @@ func New(cfg Config) http.Handler {
 	pages := make(semaphore, 1) // one at a time, so that scrapes get the other processors
 
 	mux := http.NewServeMux()
-	mux.Handle("GET /{$}", h.withJobs(pagePatience, pages.limit(http.HandlerFunc(h.statusPage))))
+	mux.Handle("GET /{$}", h.withJobs(pagePatience, allTargets, pages.limit(http.HandlerFunc(h.statusPage))))
 	mux.Handle("GET /static/{file}", pages.limit(http.StripPrefix("/static/", staticFiles())))
 
 	for path, handler := range map[string]http.HandlerFunc{
@@ -62,7 +67,7 @@ func New(cfg Config) http.Handler {
 		mux.Handle("GET "+path, pages.limit(handler))
 		mux.HandleFunc(path, methodNotAllowed)
 	}
-	mux.Handle("GET /api/v1/jobs", h.withJobs(apiPatience, pages.limit(http.HandlerFunc(h.jobs))))
+	mux.Handle("GET /api/v1/jobs", h.withJobs(apiPatience, (*url.URL).Query, pages.limit(http.HandlerFunc(h.jobs))))
 	mux.HandleFunc("/api/v1/jobs", methodNotAllowed)
 	mux.HandleFunc("/api/", notFound)
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -18,7 +20,7 @@ func ago(seconds int) time.Time { return time.Now().Add(-time.Duration(seconds) 
 // termOf returns a term between two times, in seconds before now. If to is 0, it is open.
 func termOf(name string, from, to int) lockwatch.Term {
 	term := lockwatch.Term{
-		Datname: "db", Lock: "leader", Key: lockkey.BackgroundLeader(),
+		Datname: "db", Lock: lockName, Key: lockkey.BackgroundLeader(),
 		Holder:       lockwatch.Holder{PID: 7, ApplicationName: name, Foreign: name == "stranger"},
 		StartedAfter: ago(from + 1), Start: ago(from), LastSeen: ago(to),
 	}
@@ -81,7 +83,7 @@ func (r *rig) watch(t *testing.T, skew time.Duration, streaks ...streak) {
 			}
 			state := &s.Locks[0]
 			state.Verdict, state.Streak = st.verdict, lockwatch.Streak{Start: at(st.from), End: at(second)}
-			state.SeenAt, state.MaxHandover = at(second).Add(-skew), 5500*time.Millisecond
+			state.SeenAt, state.MaxHandover = at(second).Add(-skew), r.maxHandover
 			if st.verdict == "unverified" {
 				state.Verdict, state.Unverified = lockwatch.VerdictLeads, lockwatch.MissingRole
 			}
@@ -94,14 +96,27 @@ func (r *rig) watch(t *testing.T, skew time.Duration, streaks ...streak) {
 	}
 }
 
-// bars returns the class, the position and the width of each bar, in the order in which the page draws them.
-func (r *rig) bars(path string) string {
+func (r *rig) bars(path string) string { return r.rectangles(path, "bars") }
+
+// rectangles returns the class, the position and the width of the bars or the marks, the last in the page first.
+func (r *rig) rectangles(path, class string) string {
 	var bars []string
-	pattern := regexp.MustCompile(`<rect class="(\w+)" x="(\d+)\.\d+" y="\d+" width="(\d+)\.`)
-	for _, bar := range pattern.FindAllStringSubmatch(r.get(path).Body.String(), -1) {
+	pattern := regexp.MustCompile(`<rect class="(\w+)" x="(\d+)\.\d+" width="(\d+)\.`)
+	group := regexp.MustCompile(`<g class="` + class + `">.*?</g>`).FindString(r.get(path).Body.String())
+	for _, bar := range slices.Backward(pattern.FindAllStringSubmatch(group, -1)) {
 		bars = append(bars, fmt.Sprintf("%s %s+%s", bar[1], bar[2], bar[3]))
 	}
 	return strings.Join(bars, ", ")
+}
+
+// redWidth adds up the bars of the gaps.
+func (r *rig) redWidth(path string) (sum float64) {
+	bars, _, _ := strings.Cut(r.get(path).Body.String(), `<g class="marks">`)
+	for _, bar := range regexp.MustCompile(`"gap" x="\S+" width="(\S+)"`).FindAllStringSubmatch(bars, -1) {
+		width, _ := strconv.ParseFloat(bar[1], 64)
+		sum += width
+	}
+	return sum
 }
 
 // requirePage checks the answer, the bars, and a text of the page.
@@ -126,14 +141,14 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		streaks            []streak
 		answer, bars, text string
 	}{
-		"free": {[]streak{a, gap}, nobodyLeads, "term 0+600, gap 600+400", "40.0 seconds so far, from"},
+		"free": {[]streak{a, gap}, nobodyLeads, "term 0+600, gap 600+400", "40 seconds so far, from"},
 		"psql after a free lock": {
 			[]streak{a, gap, {37, "psql", "no_replica"}},
-			nobodyLeads, "term 0+600, gap 600+30, gap 630+370", "psql held the lock, but is not a replica",
+			nobodyLeads, "term 0+600, gap 600+400", "psql held the lock, but is not a replica",
 		},
 		"a stranger has left": {
 			[]streak{a, {40, "stranger", "no_replica"}, {10, "", "free"}},
-			nobodyLeads, "term 0+600, gap 600+300, gap 900+100", "stranger held the lock, but is not a replica",
+			nobodyLeads, "term 0+600, gap 600+400", "stranger held the lock, but is not a replica",
 		},
 		"prepared": {
 			[]streak{a, {40, "prepared", "prepared"}},
@@ -144,12 +159,12 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		},
 		"free after silent": {
 			[]streak{a, {40, "a", "silent"}, {10, "", "free"}},
-			"bad: No leader for 45 seconds; Last leader: a", "term 0+545, gap 545+355, gap 900+100",
+			"bad: No leader for 46 seconds; Last leader: a", "term 0+545, gap 545+455",
 			"a held the lock, but was silent",
 		},
 		"silent for a while": {
 			[]streak{{100, "b", "leads"}, {40, "b", "silent"}, {19, "b", "leads"}},
-			bLeads, "term 0+545, term 800+200, gap 545+255", "Gap of at least 25.5 seconds, from",
+			bLeads, "term 0+545, gap 545+255, term 800+200", "Gap of 26 seconds, from",
 		},
 		"free after unknown time": {
 			[]streak{a, {39, "", ""}, {10, "", "free"}},
@@ -157,8 +172,8 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		},
 		"no polls in a gap": {
 			[]streak{a, gap, {29, "", ""}, {10, "", "free"}},
-			"bad: No leader for at least 10 seconds; Last leader: a",
-			"term 0+600, unknown 700+200, gap 600+100, gap 900+100", "",
+			"bad: No leader for at least 20 seconds; Last leader: a",
+			"term 0+600, gap 600+100, unknown 700+200, gap 900+100", "",
 		},
 		"a missed poll in a gap": {
 			[]streak{a, gap, {29, "", ""}, {28, "", "free"}}, nobodyLeads, "term 0+600, gap 600+400", "",
@@ -168,16 +183,16 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 			"good: a leads, for 1 minute", "term 0+600, unknown 600+200, term 800+200", "",
 		},
 		"an unverified holder has left": {
-			[]streak{a, {40, "c", "unverified"}, b}, bLeads, "term 0+600, unknown 600+200, term 800+200", "whether c led",
+			[]streak{a, {40, "c", "unverified"}, b}, bLeads, "term 0+600, unknown 600+200, term 800+200", "Unknown time: 20 seconds",
 		},
-		"handover": {[]streak{a, {25, "", "free"}, b}, bLeads, "term 0+750, term 800+200", ""},
+		"handover": {[]streak{a, {25, "", "free"}, b}, bLeads, "term 0+750, handover 750+50, term 800+200", ""},
 		"handover with a short wait": {
 			[]streak{a, {25, "", "free"}, {22, "b", "waiting"}, {19, "b", "leads"}},
-			"good: b leads, for 22 seconds", "term 0+750, term 800+200", "",
+			"good: b leads, for 22 seconds", "term 0+750, handover 750+50, term 800+200", "",
 		},
 		"a short gap in a long day": {
 			[]streak{{100_000, "a", "leads"}, {27, "", "free"}, b},
-			bLeads, "term 0+999, term 999+1, gap 993+7", "Gap of at least 6.0 seconds, from",
+			bLeads, "term 0+1000", "Gap of 6 seconds, from",
 		},
 	} {
 		for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
@@ -199,30 +214,27 @@ func TestPageJudgesTermsOfEarlierReleasesByName(t *testing.T) {
 		}{
 			"free": {
 				past("free", 40, a), nobodyLeads, "term 0+600, gap 600+400",
-				"Gap of at least 40.0 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
+				"Gap of 40 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
 			},
 			"psql outlasts a restart of the exporter": {
 				past("no_replica", 5, a, termOf("psql", 40, 0)),
-				nobodyLeads, "term 0+600, gap 600+400", "Gap of at least 40.0 seconds so far",
-			},
-			"silent": {
-				past("silent", 40, termOf("a", 100, 0)), nobodyLeads, "term 0+600, gap 600+400", "but was silent",
+				nobodyLeads, "term 0+600, gap 600+400", "Gap of 40 seconds so far",
 			},
 			"psql has left": {
 				past("", 0, a, termOf("psql", 40, 20)), "unsure: Unknown who leads; Last leader: a",
-				"term 0+600, unknown 800+200, gap 600+200", "psql held the lock",
+				"term 0+600, gap 600+200, unknown 800+200", "psql held the lock",
 			},
 			"pgAdmin has left": {
 				past("", 0, a, termOf("pgAdmin 4 - CONN:7", 40, 20)), "unsure: Unknown who leads; Last leader: a",
-				"term 0+600, unknown 800+200, gap 600+200", "pgAdmin 4 - CONN:7 held the lock",
+				"term 0+600, gap 600+200, unknown 800+200", "pgAdmin 4 - CONN:7 held the lock",
 			},
 			"a stranger has left": {
 				past("leads", 0, a, termOf("stranger", 40, 20), b), bLeads, "term 0+600, unknown 600+200, term 800+200", "",
 			},
 			"a long break": {past("leads", 0, a, b), bLeads, "term 0+600, unknown 600+200, term 800+200", ""},
 			"handover": {
-				past("leads", 0, termOf("a", 100, 25), b), bLeads, "term 0+750, term 800+200",
-				"1999-12-31 23:58:20 UTC, 1 minute ago now Leader Gap: nobody led Handover Unknown",
+				past("leads", 0, termOf("a", 100, 25), b), bLeads, "term 0+750, handover 750+50, term 800+200",
+				"1999-12-31 23:58:20 UTC now Leader Handover Time without a leader: 5 seconds.",
 			},
 			"nothing is known": {past("", 0), "unsure: Unknown who leads", "", "Show the last 1 hour 24 hours 7 days"},
 		} {
@@ -234,8 +246,8 @@ func TestPageJudgesTermsOfEarlierReleasesByName(t *testing.T) {
 		r := newRig(t, "one")
 		r.poll(t, "one", past("", 0, a, termOf("psql", 40, 30)))
 		r.watch(t, 0, streak{20, "", "free"})
-		r.requirePage(t, "the last term gets gaps", "bad: No leader for at least 20 seconds; Last leader: a",
-			"term 0+600, unknown 700+100, gap 600+100, gap 800+200", "psql held the lock")
+		r.requirePage(t, "the last term gets gaps", "bad: No leader for at least 30 seconds; Last leader: a",
+			"term 0+600, gap 600+100, unknown 700+100, gap 800+200", "psql held the lock")
 	})
 }
 
@@ -248,29 +260,122 @@ func TestTimelineDrawsTermsToScale(t *testing.T) {
 		for path, want := range map[string]string{
 			"/":            "term 0+250, unknown 250+250, term 500+250, unknown 750+250",
 			"/?range=168h": "term 0+625, unknown 625+125, term 750+125, unknown 875+125",
-			"/?range=1h":   "",
+			"/?range=1h":   "unknown 0+1000",
 		} {
 			if got := r.bars(path); got != want {
 				t.Errorf("%s: the bars are %q, want %q", path, got, want)
 			}
 		}
-		if page := pageText(r.get("/")); !strings.Contains(page, " UTC 30 hours ") {
+		if page := pageText(r.get("/")); !strings.Contains(page, " UTC 1 day 6 hours ") {
 			t.Errorf("the table lacks the duration of a term:\n%s", page)
 		}
 	})
 }
 
-func TestPageListsTheNewestGapsAndDrawsAll(t *testing.T) {
-	r := newRig(t, "one")
-	streaks := []streak{{1000, "a", "leads"}}
-	for i := 7; i > 0; i-- {
-		streaks = append(streaks, streak{100 * i, "a", "silent"}, streak{90*i - 1, "a", "leads"})
+// listed returns the lengths of the gaps that a card shows at once, and of those in its folded list.
+func (r *rig) listed(path string) (shown, folded string) {
+	lengths := func(html string) string {
+		var all []string
+		for _, match := range regexp.MustCompile(`<li[^>]*>(\w+ \w+ [\w ]+)`).FindAllStringSubmatch(html, -1) {
+			all = append(all, match[1])
+		}
+		return strings.Join(all, "; ")
 	}
-	r.watch(t, 0, streaks...)
-	list := regexp.MustCompile(`"gaps">\n<li>Gap of at least 15\..*\n(<li>Gap.*\n){4}<li>And 2 more`)
-	if page := r.get("/").Body.String(); !list.MatchString(page) || strings.Count(r.bars("/"), "gap") != 7 {
-		t.Errorf("want 5 gaps in the list and 7 on the timeline:\n%s", page)
-	}
+
+	before, after, _ := strings.Cut(r.get(path).Body.String(), `<details class="more-gaps">`)
+	return lengths(before), lengths(after)
+}
+
+// One outage and a short gap in each hour of a week.
+func TestManyShortGapsHideNoLongOneAndLeaveTheWeekGreen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const hour = 3600
+		r := newRig(t, "one")
+		streaks := []streak{{168 * hour, "a", "leads"}, {167 * hour, "", "free"}, {164*hour + 59, "b", "leads"}}
+		for i := 160; i > 0; i-- {
+			streaks = append(streaks, streak{i * hour, "", "free"}, streak{i*hour - 21, fmt.Sprint("c", i), "leads"})
+		}
+		r.watch(t, 0, streaks...)
+
+		const path = "/?range=7d"
+		shown, folded := r.listed(path)
+		if shown != "Gap of 20 seconds; Gap of 20 seconds; Gap of 2 hours 59 minutes" || strings.Count(folded, "Gap") != 158 {
+			t.Errorf("the card shows %q, and has %d more", shown, strings.Count(folded, "Gap"))
+		}
+		if red := r.redWidth(path); red < 20 || red > 25 {
+			t.Errorf("%.0f of 1000 units are red, but the gaps are 2.3 %% of the time", red)
+		}
+		if got := r.rectangles(path, "marks"); got != "gap 5+17, gap 988+7, gap 993+7, handover 993+7" {
+			t.Errorf("the marks are %q", got)
+		}
+
+		body := r.get(path).Body.String()
+		if ticks := strings.Count(body, " 0v4"); ticks != 161 {
+			t.Errorf("%d ticks for 161 gaps", ticks)
+		}
+		for _, want := range []string{
+			"Time without a leader: 3 hours 55 minutes.",
+			"2 hours 59 minutes, from 1999-12-25 01:00:00 UTC to 1999-12-25 03:59:00 UTC",
+		} {
+			if !strings.Contains(body, want) {
+				t.Errorf("the page lacks %q:\n%.3000s", want, plainText(body))
+			}
+		}
+	})
+}
+
+// If the gaps are most of the time, the picture is red, although none of them has a pixel. The page stays small.
+func TestCrashLoopIsRedAndCountedInFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "one")
+		var streaks []streak
+		for i := 2880; i > 0; i-- {
+			streaks = append(streaks, streak{30 * i, fmt.Sprint("a", i), "leads"}, streak{30*i - 10, "", "free"})
+		}
+		r.watch(t, 0, streaks...)
+
+		body := r.get("/").Body.String()
+		if red := r.redWidth("/"); red < 660 || len(body) > 100_000 {
+			t.Errorf("%.0f of 1000 units are red, in %d bytes", red, len(body))
+		}
+		for _, want := range []string{"Time without a leader: 16 hours.", "And 2877 more", "leaves out the shortest 2377"} {
+			if !strings.Contains(body, want) {
+				t.Errorf("the page lacks %q:\n%.1500s", want, plainText(body))
+			}
+		}
+	})
+}
+
+func TestLastHandoverStaysVisibleInALongDay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "one")
+		r.watch(t, 0, streak{100_000, "a", "leads"})
+		if got := r.rectangles("/", "marks"); got != "" || strings.Contains(r.get("/").Body.String(), "legend") {
+			t.Errorf("a single term has the marks %q, or a legend", got)
+		}
+
+		r = newRig(t, "one")
+		r.watch(t, 0, streak{100_000, "a", "leads"}, streak{43_202, "", "free"}, streak{43_200, "b", "leads"})
+		if got := r.rectangles("/", "marks"); got != "handover 500+7" {
+			t.Errorf("the marks are %q", got)
+		}
+	})
+}
+
+// The time in which no poll saw the lock does not count, because a replica may have led in it.
+func TestOutageKeepsItsAgeAcrossARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, "one")
+		r.watch(t, 0, streak{9000, "a", "leads"}, streak{7200, "psql", "no_replica"}, streak{7000, "", "free"},
+			streak{67, "", ""}, streak{8, "", "free"})
+
+		for _, path := range []string{"/", "/?range=1m"} {
+			const want = "No leader for at least 1 hour 59 minutes Last leader: a"
+			if page := pageText(r.get(path)); !strings.Contains(page, want) {
+				t.Errorf("%s lacks %q:\n%s", path, want, page)
+			}
+		}
+	})
 }
 
 func TestPageListsLongUnknownPeriods(t *testing.T) {
@@ -305,8 +410,8 @@ func TestUnknownPeriodsDisplaceNoGap(t *testing.T) {
 	}
 	r.watch(t, 0, streaks...)
 
-	list := regexp.MustCompile(`"gaps">\n(<li class="unknown">Unknown.*\n){5}<li>Gap.*\n<li>And 2 more`)
-	if page := r.get("/").Body.String(); !list.MatchString(page) {
-		t.Errorf("want 5 of 7 unknown periods in the list, and the gap:\n%s", page)
+	shown, folded := r.listed("/")
+	if strings.Count(shown, "Unknown") != 3 || strings.Count(shown, "Gap") != 1 || strings.Count(folded, "Unknown") != 4 {
+		t.Errorf("want 3 of 7 unknown periods and the gap, got %q and then %q", shown, folded)
 	}
 }

@@ -1,0 +1,98 @@
+package web
+
+import (
+	"fmt"
+	"strings"
+)
+
+// namedServices is the maximum number of services in trouble that the summary names.
+const namedServices = 3
+
+// summary returns the heading and the title of the page. The cards must be in their order.
+func (p *page) summary() string {
+	troubles := p.troubles()
+	switch {
+	case len(troubles) > namedServices:
+		return fmt.Sprintf("%s; and %d more", strings.Join(troubles[:namedServices], "; "), len(troubles)-namedServices)
+	case len(troubles) > 0:
+		return strings.Join(troubles, "; ")
+	case len(p.Cards) == 0:
+		return "No locks are watched"
+	case len(p.Cards) == 1:
+		return p.Cards[0].Headline.Who
+	default:
+		return "Each election has a leader"
+	}
+}
+
+// troubles returns a line for each service that is in trouble, the most urgent first.
+func (p *page) troubles() (lines []string) {
+	var order []service
+	all := make(map[service][]*card)
+	troubled := make(map[service][]*card)
+	for _, c := range p.Cards {
+		s := c.service()
+		all[s] = append(all[s], c)
+		if c.trouble() == "" {
+			continue
+		}
+
+		if troubled[s] == nil {
+			order = append(order, s)
+		}
+		troubled[s] = append(troubled[s], c)
+	}
+
+	for _, s := range order {
+		worst := troubled[s][0]
+		line := worst.trouble() + worst.among(all[s])
+		if more := len(troubled[s]) - 1; more > 0 {
+			line += fmt.Sprintf(" (and %d more)", more)
+		}
+
+		switch {
+		case s.deployment != "":
+			line = s.deployment + ": " + line
+		case len(all) > 1 || len(p.OtherJobs) > 0:
+			line = "Target " + s.target + ": " + line
+		default:
+			line = sentence(line)
+		}
+		lines = append(lines, line)
+	}
+
+	for _, table := range p.OtherJobs {
+		if trouble := table.Trouble(); trouble != "" {
+			lines = append(lines, "Another election in database "+table.Jobs[0].Datname+": "+trouble)
+		}
+	}
+
+	return lines
+}
+
+// trouble says in a few words what is wrong. It is empty if nothing is.
+func (c *card) trouble() string {
+	lock := c.Headline.trouble
+	jobs := c.JobsTrouble()
+	if lock != "" && jobs != "" {
+		return lock + ", " + jobs
+	}
+	return lock + jobs
+}
+
+// among returns what tells the card from the others of its service.
+func (c *card) among(cards []*card) string {
+	var database, lock string
+	for _, other := range cards {
+		if c.Datname != "" && other.Datname != "" && other.Datname != c.Datname {
+			database = " in database " + c.Datname
+		}
+		if other.Lock.Lock != c.Lock.Lock {
+			lock = ", lock " + c.Lock.Lock
+		}
+	}
+	return database + lock
+}
+
+// sentence capitalizes one of our own texts.
+func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
