@@ -280,7 +280,7 @@ func (w *world) requireOngoing(e *simulatedExporter) {
 		Name: "eu", Locks: []lockwatch.Lock{{Name: "lock"}}, Snapshot: func() lockwatch.Snapshot { return e.snapshot },
 	}
 	past, missing := w.past(e.store), e.snapshot.Locks[0].Term != nil
-	for _, term := range status.NewTermsResponse(history.Page{Terms: past}, []status.Target{target}).Terms {
+	for _, term := range status.CurrentTerms([]status.Target{target}).Convert(history.Page{Terms: past}).Terms {
 		if term.End == nil && (!term.Ongoing || !missing) {
 			w.t.Fatalf("the term of %d has no end:\n%s", term.PID, describeTerms(past...))
 		}

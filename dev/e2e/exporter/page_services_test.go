@@ -132,7 +132,8 @@ func TestStatusPagePutsEachJobBelowItsOwnService(t *testing.T) {
 	b.requirePage(t, "late-job", "billing: 1 job is late | amber billing it's $due=unsure"+shop+other)
 
 	execute(t, db, `INSERT INTO plexsphere_schedule_attempts (election, name, due, began, ended, failures, error, error_at)
-		SELECT election, name, next_due, now(), now(), 3, 'no tax rate', now() FROM plexsphere_schedule WHERE election = '42'`)
+		SELECT election, name, next_due, now(), now(), 3, 'no tax rate', now()
+		FROM plexsphere_schedule WHERE election = '42'`)
 	b.requirePage(t, "failing-job", failing)
 	if out := b.runCommand(t); !strings.Contains(out, "no tax rate") || strings.Contains(out, "orders") {
 		t.Errorf("want only billing's job, with its error:\n%s", out)
@@ -148,7 +149,8 @@ func TestStatusPagePutsEachJobBelowItsOwnService(t *testing.T) {
 	b.requirePage(t, "repaired-job", healthy)
 
 	stopShop()
-	b.requirePage(t, "jobs-without-leader", "shop: no leader | red shop orders=neutral | green billing it's $due=good"+other)
+	b.requirePage(t, "jobs-without-leader",
+		"shop: no leader | red shop orders=neutral | green billing it's $due=good"+other)
 }
 
 func TestStatusPageOfAPrimaryAndItsStandby(t *testing.T) {

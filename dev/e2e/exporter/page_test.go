@@ -70,7 +70,8 @@ func TestStatusPageInABrowser(t *testing.T) {
 	if colour := answerColour(t, b); colour != "rgb(87, 96, 106)" {
 		t.Errorf("the answer still has the colour %s", colour)
 	}
-	if got := b.colours(t); got != "" || strings.Contains(eval[string](t, b, `live.querySelector(".axis").innerText`), "now") {
+	axis := eval[string](t, b, `document.querySelector(".axis").innerText`)
+	if got := b.colours(t); got != "" || strings.Contains(axis, "now") {
 		t.Errorf("the old page still has the colours %q, or its timeline ends now", got)
 	}
 }

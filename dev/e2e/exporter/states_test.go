@@ -145,7 +145,8 @@ func TestStatusPageInEachState(t *testing.T) {
 	}
 	const colours = `[...document.querySelectorAll(".legend span")].map(
 		(key) => getComputedStyle(key, "::before").backgroundColor)`
-	if got := eval[[]string](t, b, colours); len(got) < 3 || len(slices.Compact(slices.Sorted(slices.Values(got)))) != len(got) {
+	got := eval[[]string](t, b, colours)
+	if len(got) < 3 || len(slices.Compact(slices.Sorted(slices.Values(got)))) != len(got) {
 		t.Errorf("the legend has the colours %q, want another for each kind", got)
 	}
 	for _, sql := range []string{

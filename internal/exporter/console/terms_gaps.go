@@ -68,7 +68,7 @@ const longestLag = 2 * time.Minute
 type gapPrinter struct {
 	table  *longTable
 	query  history.Query
-	read   status.ReadTerms
+	each   status.EachTerm
 	newest map[status.LockName]time.Time // the start of each lock's newest term
 }
 
@@ -83,12 +83,11 @@ func (p gapPrinter) isNewest(t status.Term) (bool, error) {
 		if p.query.HasPeriod() && !t.Ongoing {
 			q := name.Query()
 			q.Limit = 1
-			page, err := p.read(q)
-			if err != nil {
+			if _, err := p.each(q, func(last status.Term) error {
+				newest = last.Start
+				return nil
+			}); err != nil {
 				return false, err
-			}
-			if len(page.Terms) > 0 {
-				newest = page.Terms[0].Start
 			}
 		}
 		p.newest[name] = newest

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"io"
 	"runtime"
 	"slices"
 	"strconv"
@@ -12,6 +13,10 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
+
+func printPages(w io.Writer, format string, q history.Query, read status.ReadTerms) (console.Printed, error) {
+	return console.PrintTerms(w, format, q, read.Each)
+}
 
 func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {
 	const all = 2500
@@ -29,7 +34,7 @@ func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {
 	}
 	for limit, want := range map[int]int{0: all, all: all, 1500: 1500, 3: 3} {
 		var lines strings.Builder
-		printed, err := console.PrintTerms(&lines, "json", history.Query{Limit: limit}, read)
+		printed, err := printPages(&lines, "json", history.Query{Limit: limit}, read)
 		if err != nil || printed != (console.Printed{Terms: want, IsCut: want < all}) {
 			t.Errorf("limit %d: %+v, %v", limit, printed, err)
 		}
@@ -45,7 +50,7 @@ func TestPrintTermsRefusesTheSamePageTwice(t *testing.T) {
 	firstPage := func(history.Query) (status.TermsResponse, error) {
 		return status.TermsResponse{Terms: make([]status.Term, 1), Next: "second"}, nil
 	}
-	_, err := console.PrintTerms(&lines, "json", history.Query{Limit: 5}, firstPage)
+	_, err := printPages(&lines, "json", history.Query{Limit: 5}, firstPage)
 	if err == nil || strings.Count(lines.String(), "\n") != 1 {
 		t.Errorf("%v after\n%s", err, &lines)
 	}
@@ -65,7 +70,7 @@ func TestTableOfManyTermsIsAlignedAndCheap(t *testing.T) {
 	var out pieces
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, err := console.PrintTerms(&out, "table", history.Query{}, func(history.Query) (status.TermsResponse, error) {
+	_, err := printPages(&out, "table", history.Query{}, func(history.Query) (status.TermsResponse, error) {
 		return status.TermsResponse{Terms: terms}, nil
 	})
 	runtime.ReadMemStats(&after)
@@ -101,7 +106,7 @@ func TestTermIsOngoingOnlyWhilePollsSeeIt(t *testing.T) {
 			Gaps: &[]history.Gap{},
 		}
 		var out strings.Builder
-		_, err := console.PrintTerms(&out, "table", history.Query{Gaps: tc.gaps},
+		_, err := printPages(&out, "table", history.Query{Gaps: tc.gaps},
 			func(history.Query) (status.TermsResponse, error) {
 				return status.TermsResponse{Terms: []status.Term{term}}, nil
 			})
@@ -136,13 +141,13 @@ func TestPlainTableCountsNoOutageAtTheEndOfATerm(t *testing.T) {
 			return status.TermsResponse{Terms: []status.Term{term}}, nil
 		}
 		var out strings.Builder
-		printed, err := console.PrintTerms(&out, "table", history.Query{}, read)
+		printed, err := printPages(&out, "table", history.Query{}, read)
 
 		if err != nil || printed.LateEnds != tc.lateEnds || !strings.Contains(out.String(), ":40.000Z  "+tc.lasted+" ") {
 			t.Errorf("%s: want %s and %d late ends, got %+v, %v and\n%s", name, tc.lasted, tc.lateEnds, printed, err, &out)
 		}
 
-		withGaps, _ := printTerms(t, history.Query{Gaps: true}, read)
+		withGaps, _ := printTerms(t, history.Query{Gaps: true}, status.ReadTerms(read).Each)
 		if !strings.Contains(withGaps, ":40.000Z  at least "+tc.lasted+" ") {
 			t.Errorf("%s: want %s with gaps too, got\n%s", name, tc.lasted, withGaps)
 		}

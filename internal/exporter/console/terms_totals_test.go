@@ -43,7 +43,7 @@ func recentTerms(count int) status.ReadTerms {
 
 // The minute by which the record of b lags is not unknown time.
 func TestEachLockHasItsOwnTotalOverAllPages(t *testing.T) {
-	printed, err := console.PrintTerms(io.Discard, "table", history.Query{}, recentTerms(3600))
+	printed, err := console.PrintTerms(io.Discard, "table", history.Query{}, recentTerms(3600).Each)
 
 	a, b, _ := strings.Cut(printed.Totals, "\n")
 	if err != nil || !strings.Contains(a, "no leader for 10h0m0s, unknown for 0s, from") ||
@@ -54,17 +54,17 @@ func TestEachLockHasItsOwnTotalOverAllPages(t *testing.T) {
 
 func TestTotalSaysThatTheLimitHasCutIt(t *testing.T) {
 	for limit, isCut := range map[int]bool{2: true, 4: false} {
-		_, printed := printTerms(t, history.Query{Limit: limit}, recentTerms(4))
+		_, printed := printTerms(t, history.Query{Limit: limit}, recentTerms(4).Each)
 		if strings.Contains(printed.Totals, "because of --limit") != isCut {
 			t.Errorf("limit %d: %s", limit, printed.Totals)
 		}
 	}
 }
 
-func printTerms(t *testing.T, q history.Query, read status.ReadTerms) (table string, printed console.Printed) {
+func printTerms(t *testing.T, q history.Query, each status.EachTerm) (table string, printed console.Printed) {
 	t.Helper()
 	var out strings.Builder
-	printed, err := console.PrintTerms(&out, "table", q, read)
+	printed, err := console.PrintTerms(&out, "table", q, each)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func printTerms(t *testing.T, q history.Query, read status.ReadTerms) (table str
 }
 
 // fromFile reads terms from a history. In its lines, @N stands for N seconds after midnight.
-func fromFile(t *testing.T, midnight time.Time, lines ...string) status.ReadTerms {
+func fromFile(t *testing.T, midnight time.Time, lines ...string) status.EachTerm {
 	t.Helper()
 	var text string
 	for i, line := range lines {
@@ -87,10 +87,7 @@ func fromFile(t *testing.T, midnight time.Time, lines ...string) status.ReadTerm
 	if err != nil {
 		t.Fatal(err)
 	}
-	return func(q history.Query) (status.TermsResponse, error) {
-		page, err := store.Terms(q)
-		return status.TermSet{}.Convert(page), err
-	}
+	return status.EachTermOfFile(store)
 }
 
 func TestTotalsOfAPeriod(t *testing.T) {

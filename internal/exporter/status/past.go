@@ -8,11 +8,21 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 )
 
+// EachTerm calls visit for the terms of a query, newest first, up to the query's Limit, or for all without one. It
+// reports whether the Limit has left terms out.
+type EachTerm func(q history.Query, visit func(Term) error) (isCut bool, err error)
+
+// EachTermOfFile returns the terms of a history that no exporter records. That does not tell which terms are ongoing.
+func EachTermOfFile(store *history.Store) EachTerm {
+	return func(q history.Query, visit func(Term) error) (bool, error) {
+		return store.Each(q, func(e history.Entry) error { return visit(TermSet(nil).newTerm(e)) })
+	}
+}
+
 // ReadTerms returns one page of terms, from a history or from the API.
 type ReadTerms func(history.Query) (TermsResponse, error)
 
-// Each calls visit for the terms of a query, newest first. It reads one page after the other, up to the query's Limit,
-// or all without one. It reports whether the Limit has left terms out.
+// Each is an [EachTerm] that reads one page after the other.
 func (read ReadTerms) Each(q history.Query, visit func(Term) error) (isCut bool, err error) {
 	left := cmp.Or(q.Limit, math.MaxInt)
 
@@ -61,7 +71,7 @@ func (all Timelines) Add(term Term) {
 
 // Timelines returns the timelines of the locks that have a record between the query's From and To. Within that period,
 // each is the same as that of the whole history. The query's Limit does not apply.
-func (read ReadTerms) Timelines(q history.Query) (Timelines, error) {
+func (each EachTerm) Timelines(q history.Query) (Timelines, error) {
 	all := make(Timelines)
 	add := func(term Term) error {
 		all.Add(term)
@@ -76,7 +86,7 @@ func (read ReadTerms) Timelines(q history.Query) (Timelines, error) {
 	if !q.To.IsZero() {
 		wider.To = q.To.Add(Inexact)
 	}
-	if _, err := read.Each(wider, add); err != nil {
+	if _, err := each(wider, add); err != nil {
 		return nil, err
 	}
 
@@ -89,7 +99,7 @@ func (read ReadTerms) Timelines(q history.Query) (Timelines, error) {
 		older := name.Query()
 		older.To = q.From
 		older.Limit = 1
-		if _, err := read.Each(older, add); err != nil {
+		if _, err := each(older, add); err != nil {
 			return nil, err
 		}
 	}

@@ -81,9 +81,9 @@ func TestPageJudgesServices(t *testing.T) {
 		"the same as two deployments": {
 			[]seen{leader, {"staging", 1, 2, "y"}}, healthy, "good: x leads | good: y leads", "",
 		},
-		"two clusters":       {[]seen{leader, {"shop", 2, 2, "y"}}, healthy, "good: x leads | good: y leads", ""},
-		"hidden identifiers": {[]seen{{"shop", 0, 1, "x"}, {"shop", 0, 2, "y"}}, healthy, "good: x leads | good: y leads", ""},
-		"one server twice":   {[]seen{leader, leader}, "x leads", "good: x leads", ""},
+		"two clusters":     {[]seen{leader, {"shop", 2, 2, "y"}}, healthy, "good: x leads | good: y leads", ""},
+		"no identifiers":   {[]seen{{"shop", 0, 1, "x"}, {"shop", 0, 2, "y"}}, healthy, "good: x leads | good: y leads", ""},
+		"one server twice": {[]seen{leader, leader}, "x leads", "good: x leads", ""},
 		"an old primary without a leader": {
 			[]seen{{"shop", 1, 2, "free"}, leader}, "x leads", "good: x leads", "Target a is another primary",
 		},

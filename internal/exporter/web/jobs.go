@@ -20,8 +20,8 @@ type JobsResponse struct {
 	Problems []jobs.Problem `json:"problems"`
 }
 
-// withJobs refreshes the jobs that an address selects, and then calls next. Put it in front of the semaphore, so that no
-// other request waits meanwhile.
+// withJobs refreshes the jobs that an address selects, and then calls next. Put it in front of the semaphore, so that
+// no other request waits meanwhile.
 func (h *handler) withJobs(patience time.Duration, selected func(*url.URL) url.Values, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		jobs.Refresh(r.Context(), h.readers(selected(r.URL)), patience)

@@ -88,11 +88,11 @@ func (s pastSource) nameOf(v *view) (status.LockName, error) {
 
 // readTimeline reads the timeline from that time on, and as far back as its last leader.
 func (s pastSource) readTimeline(p *past, name status.LockName, from time.Time) error {
-	read := status.ReadTerms(s.terms)
+	each := status.EachTerm(status.ReadTerms(s.terms).Each)
 	q := name.Query()
 	q.From = from
 
-	timelines, err := read.Timelines(q)
+	timelines, err := each.Timelines(q)
 	p.timeline = deref(timelines[name])
 	if err != nil || p.timeline.LastLeader() != "" {
 		return err
@@ -101,7 +101,7 @@ func (s pastSource) readTimeline(p *past, name status.LockName, from time.Time) 
 	older := name.Query()
 	older.To = from
 	older.Limit = searchedTerms
-	_, err = read.Each(older, func(term status.Term) error {
+	_, err = each(older, func(term status.Term) error {
 		p.timeline.Add(term)
 		return nil
 	})

@@ -138,7 +138,9 @@ func (pic picture) Legend() (legend []bar) {
 
 // Class returns the class of the bar in the stylesheet.
 func (b bar) Class() string {
-	return [...]string{status.Unseen: "unknown", status.Led: "term", status.Gap: "gap", status.Handover: "handover"}[b.Kind]
+	return [...]string{
+		status.Unseen: "unknown", status.Led: "term", status.Gap: "gap", status.Handover: "handover",
+	}[b.Kind]
 }
 
 // Name returns what the legend calls the bar.

@@ -183,7 +183,8 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 			"good: a leads, for 1 minute", "term 0+600, unknown 600+200, term 800+200", "",
 		},
 		"an unverified holder has left": {
-			[]streak{a, {40, "c", "unverified"}, b}, bLeads, "term 0+600, unknown 600+200, term 800+200", "Unknown time: 20 seconds",
+			[]streak{a, {40, "c", "unverified"}, b},
+			bLeads, "term 0+600, unknown 600+200, term 800+200", "Unknown time: 20 seconds",
 		},
 		"handover": {[]streak{a, {25, "", "free"}, b}, bLeads, "term 0+750, handover 750+50, term 800+200", ""},
 		"handover with a short wait": {

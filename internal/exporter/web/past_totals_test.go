@@ -30,12 +30,13 @@ type totals struct{ leaderless, unknown time.Duration }
 func (r *rig) totalsOfTerms(t *testing.T, from, to int) (sums totals) {
 	t.Helper()
 	q := history.Query{From: ago(from), To: ago(to), Limit: 1}
-	printed, err := console.PrintTerms(io.Discard, "table", q, r.readTerms)
+	printed, err := console.PrintTerms(io.Discard, "table", q, status.ReadTerms(r.readTerms).Each)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	if line := regexp.MustCompile(`no leader for (\S+), unknown for (\S+),`).FindStringSubmatch(printed.Totals); line != nil {
+	line := regexp.MustCompile(`no leader for (\S+), unknown for (\S+),`).FindStringSubmatch(printed.Totals)
+	if line != nil {
 		sums.leaderless, _ = time.ParseDuration(line[1])
 		sums.unknown, _ = time.ParseDuration(line[2])
 	}
@@ -153,13 +154,10 @@ func BenchmarkPageAndTerms(b *testing.B) {
 			})
 
 			b.Run("terms", func(b *testing.B) {
-				read := func(q history.Query) (status.TermsResponse, error) {
-					page, err := r.store.Terms(q)
-					return status.TermSet{}.Convert(page), err
-				}
+				each := status.EachTermOfFile(r.store)
 				for b.Loop() {
 					q := history.Query{From: ago(24 * 3600), Gaps: true}
-					if printed, err := console.PrintTerms(io.Discard, "table", q, read); err != nil || printed.Terms != size.terms {
+					if printed, err := console.PrintTerms(io.Discard, "table", q, each); err != nil || printed.Terms != size.terms {
 						b.Fatal(printed.Terms, err)
 					}
 				}
