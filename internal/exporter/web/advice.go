@@ -153,9 +153,10 @@ func (a adviser) restartSilent(c *card) string {
 
 	setting := "LEADER_EXPORTER_CHECK_INTERVAL=none"
 	if a.configFile != "" {
-		setting = "check_interval: none for this lock"
+		setting = "check_interval: none for this lock in its file"
 	}
-	return "If its work still runs, restart the exporter with " + setting + "; otherwise " + restart
+	return "Look for recent work in its log: if you find some, restart the exporter with " + setting +
+		"; if work is missing, " + restart
 }
 
 func asOwner(h *status.Holder) string {
