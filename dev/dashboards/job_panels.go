@@ -18,7 +18,7 @@ func jobsPanel() *dashboard.PanelBuilder {
 		title: "Scheduled jobs", emptyLabel: "-",
 		description: "Each scheduled job according to the database, with problems first. \"interrupted\" means that a run " +
 			"did not end. The next run of a paused job is not before the end of its pause. An exporter reports no jobs if " +
-			"there are none, or if it may not read them, is too old or has \"jobs: none\".",
+			"there are none, if it may not read them, or if it has \"jobs: none\".",
 	}.table(
 		[]label{
 			{"loop", "Job", 0},

@@ -16,7 +16,7 @@ export const cells = (rows, ...titles) =>
 export const browser = await openBrowser(now);
 after(() => browser.close());
 
-/** linkOfAlert returns the link that the alerts of all releases have. */
+/** linkOfAlert returns the link that an alert has. */
 export const linkOfAlert = (board, deployment) =>
   `/d/${board.uid}?var-datasource=prometheus&var-lock=background-leader` +
   (board.uid === boards[0].uid ? `&var-deployment=${deployment}` : '');

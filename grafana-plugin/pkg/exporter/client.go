@@ -97,17 +97,6 @@ func (l Locks) selected(f Filter) (selected Locks) {
 	return selected
 }
 
-// Body returns the start of the response body at a path of the exporter.
-func (c *Client) Body(ctx context.Context, path string) (string, error) {
-	response, err := c.do(ctx, path, nil)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
-	return string(body), err
-}
-
 // get sends a request and decodes the JSON response.
 func (c *Client) get(ctx context.Context, path string, query url.Values, answer any) error {
 	select {

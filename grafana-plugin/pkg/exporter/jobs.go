@@ -43,8 +43,7 @@ type JobProblem struct {
 	Grant   string `json:"grant"` // the SQL that lets the exporter's role read them; empty if that is not the reason
 }
 
-// Jobs returns the jobs that match the filter, and the reasons why some may be missing. An exporter that is too old to
-// report jobs causes a [StatusError] with the code 404.
+// Jobs returns the jobs that match the filter, and the reasons why some may be missing.
 func (c *Client) Jobs(ctx context.Context, f Filter) (Jobs, error) {
 	query := f.query()
 	answer, err := deduplicate(ctx, c, "jobs?"+query.Encode(), func(ctx context.Context) (answer Jobs, err error) {

@@ -91,8 +91,8 @@ type Term struct {
 	End             *time.Time `json:"end"`     // nil if no poll has seen the end
 	Ongoing         bool       `json:"ongoing"` // false without End means that the end is unknown
 	Foreign         bool       `json:"foreign"` // its application_name was not an expected one
-	// Gaps are the periods in which the holder did not lead, and those up to the next term, oldest first. Nil if an older
-	// exporter recorded the term.
+	// Gaps are the periods in which the holder did not lead, and those up to the next term, oldest first. Nil if the
+	// history has no record of them, as for a term from a file in format 1.
 	Gaps *[]Gap `json:"gaps"`
 }
 

@@ -24,11 +24,11 @@ func (d *Datasource) CheckHealth(ctx context.Context, _ *backend.CheckHealthRequ
 	error,
 ) {
 	if d.configErr != nil {
-		return unhealthy(d.explain(ctx, d.configErr)), nil
+		return unhealthy(d.explain(d.configErr)), nil
 	}
 	answer, err := d.exporter.Locks(ctx, exporter.Filter{})
 	if err != nil {
-		return unhealthy(d.explain(ctx, err)), nil
+		return unhealthy(d.explain(err)), nil
 	}
 	var down []string
 	for _, target := range answer.Targets {
@@ -76,9 +76,9 @@ func healthy(message string) *backend.CheckHealthResult {
 }
 
 // explain returns a sentence for the user who configures the data source.
-func (d *Datasource) explain(ctx context.Context, err error) string {
+func (d *Datasource) explain(err error) string {
 	if status, ok := errors.AsType[*exporter.StatusError](err); ok {
-		return d.explainStatus(ctx, status)
+		return explainStatus(status)
 	}
 	var resolve *net.DNSError
 	var timeout net.Error
@@ -103,7 +103,7 @@ func (d *Datasource) explain(ctx context.Context, err error) string {
 	}
 }
 
-func (d *Datasource) explainStatus(ctx context.Context, status *exporter.StatusError) string {
+func explainStatus(status *exporter.StatusError) string {
 	switch status.Code {
 	case http.StatusUnauthorized:
 		return "Unauthorized (401). Check the credentials."
@@ -114,11 +114,6 @@ func (d *Datasource) explainStatus(ctx context.Context, status *exporter.StatusE
 			return "TLS error: the exporter uses HTTPS, but the URL starts with http://."
 		}
 	case http.StatusNotFound:
-		// Exporters without this API have metrics, too.
-		if metrics, err := d.exporter.Body(ctx, "metrics"); err == nil &&
-			strings.Contains(metrics, "leader_exporter_build_info") {
-			return "This version of leader-exporter has no /api/v1/locks. Install a newer version."
-		}
 		return "The API of leader-exporter is not at this URL (404). " + checkURL
 	case http.StatusServiceUnavailable:
 		return "The exporter or a proxy in front of it is busy or stopping: " + status.Error() + "."

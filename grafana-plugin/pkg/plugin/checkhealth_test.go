@@ -75,10 +75,6 @@ func TestHealthCheckReportsCause(t *testing.T) {
 		}
 		proxyTo(t, good).ServeHTTP(w, r)
 	})
-	old := http.NewServeMux()
-	old.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write([]byte("leader_exporter_build_info{version=\"0.1\"} 1\n"))
-	})
 	status := func(code int) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) })
 	}
@@ -135,7 +131,6 @@ func TestHealthCheckReportsCause(t *testing.T) {
 		"404":          {backend.DataSourceInstanceSettings{URL: serve(t, status(404))}, false, "port and path"},
 		"scrape URL":   {backend.DataSourceInstanceSettings{URL: good.url + "/metrics"}, false, "Leave out /metrics"},
 		"API URL":      {backend.DataSourceInstanceSettings{URL: good.url + "/api/v1"}, false, "port and path"},
-		"old API":      {backend.DataSourceInstanceSettings{URL: serve(t, old)}, false, "Install a newer version"},
 		"no target up": {backend.DataSourceInstanceSettings{URL: noTarget.url}, false, "all of its targets are down"},
 		"slow": {
 			backend.DataSourceInstanceSettings{URL: serve(t, slow), JSONData: []byte(`{"timeout": 1}`)},

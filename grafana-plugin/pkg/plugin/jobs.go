@@ -13,8 +13,8 @@ import (
 	"github.com/plexsphere/leader-exporter/grafana-plugin/pkg/exporter"
 )
 
-// jobs returns the table of jobs. An exporter without the route causes a notice and no error, because it works as it
-// should, and the bundled dashboard always asks for jobs.
+// jobs returns the table of jobs. A proxy that does not forward their path causes a notice and no error, because its
+// owner may want that, and the bundled dashboard always asks for jobs.
 func (d *Datasource) jobs(ctx context.Context, q query) (data.Frames, error) {
 	answer, err := d.exporter.Jobs(ctx, q.Filter)
 	frame := jobsFrame(answer.Jobs)
@@ -22,8 +22,7 @@ func (d *Datasource) jobs(ctx context.Context, q query) (data.Frames, error) {
 	if status, ok := errors.AsType[*exporter.StatusError](err); ok && status.Code == http.StatusNotFound {
 		frame.AppendNotices(data.Notice{
 			Severity: data.NoticeSeverityWarning,
-			Text: "This exporter does not report jobs: /api/v1/jobs was not found. Upgrade the exporter, or let your " +
-				"proxy forward that path.",
+			Text:     "/api/v1/jobs was not found. Check the data source's URL, and let any proxy forward that path.",
 		})
 	} else if err != nil {
 		return nil, err

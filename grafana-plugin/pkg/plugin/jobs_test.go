@@ -23,14 +23,14 @@ func withoutJobs(t *testing.T, status int) backend.QueryDataHandler {
 	return instance(t, backend.DataSourceInstanceSettings{URL: server.URL})
 }
 
-func TestExporterWithoutJobsGivesANotice(t *testing.T) {
+func TestProxyThatHidesJobsGivesANotice(t *testing.T) {
 	d := withoutJobs(t, http.StatusNotFound)
 	jobs := ask(t, d, "jobs", `{}`, at())
 	if jobs.Error != nil {
 		t.Fatal(jobs.Error)
 	}
 	if frame := jobs.Frames[0]; frame.Rows() != 0 || len(frame.Meta.Notices) != 1 ||
-		!strings.Contains(frame.Meta.Notices[0].Text, "Upgrade the exporter") {
+		!strings.Contains(frame.Meta.Notices[0].Text, "proxy forward that path") {
 		t.Errorf("%d rows, notices %v", frame.Rows(), frame.Meta.Notices)
 	}
 	if current := ask(t, d, "current", `{}`, at()); current.Error != nil || current.Frames[0].Rows() == 0 {
