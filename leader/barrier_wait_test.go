@@ -283,76 +283,56 @@ func TestPostgresSuccessorNamesAPreparedTransaction(t *testing.T) {
 	requireRows(t, db, 1)
 }
 
-// previousVersion takes part in the election as replicas did before there was a guard: it takes only the leader lock.
-type previousVersion struct{ conn *pgx.Conn }
+// foreignClient takes part in the election without this library. It takes only the leader lock.
+type foreignClient struct{ conn *pgx.Conn }
 
-// lead asks for the lock with the statement of version 0.3.
-func (p previousVersion) lead(t *testing.T) (leads bool) {
+// lead asks for the lock.
+func (c foreignClient) lead(t *testing.T) (leads bool) {
 	t.Helper()
-	const (
-		key = `(1886156915, 1)`
-		own = `EXISTS (SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory' AND granted` +
-			` AND classid = 1886156915 AND objid = 1 AND objsubid = 2)`
-	)
-	result, err := p.conn.PgConn().Exec(t.Context(), `SET LOCAL search_path = pg_catalog, pg_temp; SELECT CASE`+
-		` WHEN pg_is_in_recovery() THEN 'recovery'`+
-		` WHEN NOT pg_try_advisory_lock`+key+` THEN 'refused'`+
-		` WHEN NOT pg_advisory_unlock`+key+` THEN 'unheld'`+
-		` WHEN `+own+` THEN 'ghost'`+
-		` WHEN NOT pg_try_advisory_lock`+key+` THEN 'refused'`+
-		` WHEN NOT `+own+` THEN 'unheld'`+
-		` WHEN set_config('idle_session_timeout', '60000', false) IS NULL`+
-		` OR set_config('synchronous_commit', 'local', true) IS NULL`+
-		` OR pg_logical_emit_message(true, 'background leader', ''::text) IS NULL THEN NULL`+
-		` ELSE 'granted ' || pg_backend_pid()::text || ' ' || pg_current_xact_id()::text END`).ReadAll()
-	if err != nil {
+	if err := c.conn.QueryRow(t.Context(), "SELECT pg_try_advisory_lock(1886156915, 1)").Scan(&leads); err != nil {
 		t.Fatal(err)
 	}
-	answer := string(result[len(result)-1].Rows[0][0])
-	if answer != "refused" && !strings.HasPrefix(answer, "granted ") {
-		t.Fatalf("the lock statement of the previous version: %s", answer)
-	}
-	return answer != "refused"
+	return leads
 }
 
-// stop gives the lock back as the previous version does.
-func (p previousVersion) stop(t *testing.T) {
+// stop releases the lock.
+func (c foreignClient) stop(t *testing.T) {
 	t.Helper()
-	if _, err := p.conn.Exec(t.Context(), "SELECT pg_advisory_unlock(1886156915, 1)"); err != nil {
+	if _, err := c.conn.Exec(t.Context(), "SELECT pg_advisory_unlock(1886156915, 1)"); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// R28, R29: During a rolling update, replicas of the previous version and of this one never lead at the same time. The
-// guard refuses a transaction of an ended term in both cases. But a replica of the previous version does not wait for
-// one that has passed the guard.
-func TestPostgresReplicasOfThePreviousVersionTakePart(t *testing.T) {
+// R28, R29: A replica and a client that takes only the leader lock never lead at the same time. The guard refuses a
+// transaction of an ended term, whichever of them leads next. But that client does not wait for one that has passed the
+// guard.
+func TestPostgresForeignClientTakesPart(t *testing.T) {
 	t.Parallel()
 	db := guarded(t)
-	old := previousVersion{db.Connect(t)}
-	if !old.lead(t) {
-		t.Fatal("the previous version does not get a free lock")
+	foreign := foreignClient{db.Connect(t)}
+	if !foreign.lead(t) {
+		t.Fatal("the foreign client does not get a free lock")
 	}
-	updated := newReplica(t, db.Pool(t), shortInterval).run(t)
-	pgtest.Eventually(t, maxWait, "the new version is refused", func() (bool, string) {
-		return updated.pool.Stat().AcquireCount() >= 3, strings.Join(updated.logs.With(""), "\n")
+	ours := newReplica(t, db.Pool(t), shortInterval).run(t)
+	pgtest.Eventually(t, maxWait, "the replica is refused", func() (bool, string) {
+		return ours.pool.Stat().AcquireCount() >= 3, strings.Join(ours.logs.With(""), "\n")
 	})
-	updated.requireStandby(t)
-	old.stop(t)
-	term := termOf(t, updated)
-	if old.lead(t) {
-		t.Fatal("two replicas hold the lock")
+	ours.requireStandby(t)
+	foreign.stop(t)
+	term := termOf(t, ours)
+	if foreign.lead(t) {
+		t.Fatal("two sessions hold the lock")
 	}
 
 	passed := openGuarded(t, term, db.Pool(t))
-	updated.stopped()
-	if !old.lead(t) {
-		t.Error("the previous version waits for a guarded transaction")
+	ours.stopped()
+	if !foreign.lead(t) {
+		t.Error("the foreign client waits for a guarded transaction")
 	}
 	if err := leader.BeginFunc(term, db.Pool(t), insert(term)); !errors.Is(err, leader.ErrLeadershipLost) {
-		t.Errorf("a transaction of an ended term while the previous version leads: %v", err)
+		t.Errorf("a transaction of an ended term while the foreign client leads: %v", err)
 	}
-	old.stop(t)
+	foreign.stop(t)
 	next := newReplica(t, db.Pool(t), shortInterval).run(t)
 	awaitWait(t, next)
 	if err := passed.Commit(t.Context()); err != nil {

@@ -59,8 +59,8 @@ func parseBigint(text string) (int64, error) {
 	return 0, errors.New("out of range: want a signed number of 64 bits, or at most 0xFFFFFFFFFFFFFFFF")
 }
 
-// parseClass reads the first value of a pair. "0x2A" is both a number and four characters. Releases have read it as
-// characters, but none has accepted it before a hexadecimal object.
+// parseClass reads the first value of a pair. "0x2A" is both a number and four characters. It counts as characters,
+// unless the object is hexadecimal too.
 func parseClass(text string, isObjectHexadecimal bool) (int32, error) {
 	v, err := parseHalf(text)
 	isNoNumber := errors.Is(err, errNoNumber)

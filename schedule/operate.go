@@ -109,7 +109,7 @@ func Skip(ctx context.Context, db DB, job Ref) (next time.Time, err error) {
 // Pause keeps the job from starting for the duration d, which must be positive, and returns when the pause ends. It
 // replaces an earlier pause. A run that has begun goes on. After the pause, one run makes up for its due times.
 //
-// Pause needs the table of [AttemptsSQL]. Replicas of releases without this function ignore the pause.
+// Pause needs the table of [AttemptsSQL].
 func Pause(ctx context.Context, db DB, job Ref, d time.Duration) (until time.Time, err error) {
 	if d <= 0 {
 		return time.Time{}, fmt.Errorf("schedule: pause %q: the duration must be positive", job.Name)

@@ -13,7 +13,7 @@ func (t Tables) WhyNoAttempts(jobs []Job) error {
 		return fmt.Errorf(`%w, so failures and runs do not show: "leader-exporter jobs sql" prints its SQL`, ErrNoAttempts)
 	case isUnrecorded(jobs):
 		return errors.New(`the leader has not recorded its last run, so failures may not show, and it may ignore pauses: ` +
-			`upgrade its library, or run the grants that "leader-exporter jobs sql" prints`)
+			`run the grants that "leader-exporter jobs sql" prints`)
 	default:
 		return nil
 	}

@@ -92,7 +92,7 @@ func TestFluxLeavesManifestsAlone(t *testing.T) {
 	}
 }
 
-// Values for earlier charts can rely on Flux to fill in the rendered file.
+// Values without $(POD_NAMESPACE) can rely on Flux to fill in the rendered file.
 func TestFluxStillSubstitutesInAFileOfYourOwn(t *testing.T) {
 	t.Parallel()
 	values := `config: {targets: [{name: a, dsn: "host=${host}", labels: {deployment: "$${POD_NAMESPACE}/api"}}]}`
