@@ -90,14 +90,8 @@ func measureRules(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	add := func(what, unit, metric string, maxRatio float64) error {
-		return b.add(row{
-			what: what, unit: unit, ours: found[[2]string{"Rules/today", metric}], maxRatio: maxRatio,
-			alternative: released, theirs: found[[2]string{"Rules/released", metric}],
-		})
-	}
-	return cmp.Or(
-		add("Samples that the rules load per minute", "", "samples/min", 1.05),
-		add("Time that their queries take per minute", "ms", "query-ms/min", 0),
-	)
+	return b.add(row{
+		what: "Samples that the rules load per minute", ours: found[[2]string{"Rules/today", "samples/min"}],
+		alternative: released, theirs: found[[2]string{"Rules/released", "samples/min"}], maxRatio: 1.05,
+	})
 }
