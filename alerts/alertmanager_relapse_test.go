@@ -22,7 +22,7 @@ func TestSecondOutagePages(t *testing.T) {
 		config.Route.Receiver = "null"
 		return saveRouting(t, config)
 	}
-	work := exampleWithRoute(t, manual.Block(t, "yaml", "Background(Loop|Worker)"))
+	work := exampleWithRoute(t, manual.Block(t, "yaml", `alertname=~"Background(Loop|Worker)`))
 
 	for name, tc := range map[string]struct{ file, alert, severity string }{
 		"example":            {exampleConfig, "BackgroundLeaderMissing", "critical"},
