@@ -48,6 +48,14 @@ func TestPackagesHaveGetPagedAndItsFiles(t *testing.T) {
 	if files == 0 {
 		t.Errorf("the page links to no file:\n%s", page)
 	}
+
+	copied := regexp.MustCompile(`cp /usr/share/leader-exporter/(\S+)`).FindSubmatch(page)
+	if copied == nil {
+		t.Fatal("the page copies no file of the package")
+	}
+	if _, err := os.Stat(filepath.Join(folder, string(copied[1]))); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestPackagesHaveEachRunbookAndWhatItLinksTo(t *testing.T) {

@@ -38,6 +38,7 @@ func TestOnAPIServer(t *testing.T) {
 		"readme":             c.testReadme,
 		"route for work":     c.testRouteForWork,
 		"unknown fields":     c.testUnknownFields,
+		"doctor":             c.testDoctorCommand,
 		"test alert":         c.testTestAlert,
 	} {
 		t.Run(name, func(t *testing.T) {
