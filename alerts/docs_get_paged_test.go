@@ -41,7 +41,7 @@ func TestStepsOfGetPagedEndWithATestPage(t *testing.T) {
 	config := strings.Replace(blockOfGetPaged(t, "yaml", "alerting:"), "127.0.0.1:9093", address, 1)
 	save("prometheus.yml", config)
 	prometheus := exec.Command("prometheus", "--config.file="+filepath.Join(folder, "prometheus.yml"),
-		"--storage.tsdb.path="+t.TempDir())
+		"--storage.tsdb.path="+t.TempDir(), "--rules.alert.resend-delay=1s")
 	rig.ServeReady(t, prometheus)
 
 	fill := strings.NewReplacer("sudo ", "", "/etc/prometheus", folder,
