@@ -20,8 +20,8 @@ type Values map[string]any
 // Render returns the block on one line, without comments, and with the values in place. It prints each value as it is:
 // it does not quote it, and does not search it for placeholders. It panics if a value is missing.
 //
-// The single line matters. pg_stat_activity keeps only the first kilobyte of a statement, and the exporter
-// looks for words there. Package leadertest matches the text too, and so may the tests of its users.
+// The single line matters. pg_stat_activity keeps only the first kilobyte of a statement, and the exporter looks for
+// words there. Package leadertest matches the text too, and so may the tests of its users.
 func Render(block Block, values Values) string {
 	return os.Expand(fold(block), func(name string) string {
 		value, ok := values[name]
