@@ -78,11 +78,8 @@ func (each EachTerm) Timelines(q history.Query) (Timelines, error) {
 		return nil
 	}
 
-	// A limit of the period can lie in a handover, which only the terms on both sides reveal.
-	wider := history.Query{Target: q.Target, Datname: q.Datname, Lock: q.Lock, Gaps: true}
-	if !q.From.IsZero() {
-		wider.From = q.From.Add(-Inexact)
-	}
+	// The period can end in a handover, which only the next term reveals.
+	wider := history.Query{Target: q.Target, Datname: q.Datname, Lock: q.Lock, From: q.From, Gaps: true}
 	if !q.To.IsZero() {
 		wider.To = q.To.Add(Inexact)
 	}
@@ -90,7 +87,7 @@ func (each EachTerm) Timelines(q history.Query) (Timelines, error) {
 		return nil, err
 	}
 
-	// The time before the first term is unknown if there is an older one. Otherwise the history begins there.
+	// The time before the first of these terms counts if there is an older one. Otherwise the history begins there.
 	for name, timeline := range all {
 		if begin, _ := timeline.Span(); q.From.IsZero() || !begin.After(q.From) {
 			continue
