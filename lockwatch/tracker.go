@@ -217,7 +217,7 @@ func (t *lockTracker) checkDatabases() error {
 		}
 	}
 	if missing := t.missingDatabases(); len(missing) > 0 {
-		return fmt.Errorf("database not found: %s", strings.Join(missing, ", "))
+		return fmt.Errorf("%w: %s", ErrDatabaseNotFound, strings.Join(missing, ", "))
 	}
 	return errors.New("the server has no database to watch")
 }

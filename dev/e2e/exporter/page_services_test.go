@@ -255,3 +255,22 @@ func TestStatusPageOfAServerWithManyDatabases(t *testing.T) {
 		t.Errorf("the page names a leader of one of the databases:\n%s", text)
 	}
 }
+
+func TestStatusPageSaysHowToCorrectTheExportersFile(t *testing.T) {
+	db := pgtest.Database(t)
+	const target = `{name: a, dsn: %q, labels: {deployment: shop}, locks: [{election: "", %s}]}`
+
+	b := openPage(t, target, db.DSN, "databases: [misspelt]")
+	b.awaitText(t, ".advice", "Correct the name under databases")
+
+	_, stop := startReplica(t, db, "shop-1")
+	b = openPage(t, target, db.DSN, "expected_application_names: [other]")
+	b.requirePage(t, "unexpected", "shop: unexpected leader | amber shop")
+	name := regexp.MustCompile(`add (\S+) to`).FindStringSubmatch(eval[string](t, b, `live.innerText`))[1]
+
+	// The name must also fit the next leader.
+	stop()
+	startReplica(t, db, "shop-2")
+	b = openPage(t, target, db.DSN, "expected_application_names: ["+name+"]")
+	b.requirePage(t, "expected", "shop-api/shop-2 leads | green shop")
+}

@@ -2,7 +2,9 @@ package web
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
@@ -60,13 +62,22 @@ func (a adviser) forCard(c *card) advice {
 		return advice{Text: sentence(c.HowToVerify())}
 	case c.HasUnexpectedLeader():
 		return advice{
-			Text: "If that is one of your replicas, add its name to expected_application_names and restart the " +
-				"exporter, or else call its owner, because each service needs its own election",
+			Text: "If that is one of your replicas, add " + sharedName(c) + " to expected_application_names and " +
+				"restart the exporter, or else call its owner, because each service needs its own election",
 			Runbook: runbookForeign,
 		}
 	default:
 		return a.forNoLeader(c)
 	}
+}
+
+// sharedName returns the part of the holder's name that all its replicas have. The library adds a "/" and their own.
+func sharedName(c *card) string {
+	name := deref(c.Holder.ApplicationName)
+	if end := strings.LastIndex(name, "/"); end > 0 && c.state.Activity.HasTerm {
+		name = name[:end]
+	}
+	return strconv.Quote(name)
 }
 
 func forUnknown(v *view) advice {
@@ -76,7 +87,7 @@ func forUnknown(v *view) advice {
 			Text:    "Point the exporter's connection string at the primary, and do not promote this server",
 			Runbook: runbookOnStandby,
 		}
-	case v.isDown():
+	case v.isDown() && !errors.Is(v.snapshot.Err, lockwatch.ErrDatabaseNotFound):
 		return advice{
 			Text: "Leave the replicas running, and check that this server is up and that the exporter has the right " +
 				"address, login and privileges",
@@ -94,7 +105,7 @@ func (a adviser) forNoLeader(c *card) advice {
 
 	switch {
 	case c.HasSeveralHolders():
-		step.Text = "Have the lock released by the owners of those sessions, which " + commandShows
+		step.Text = "Ask their owners to end those sessions, which " + commandShows
 		step.Command = a.command("locks")
 	case c.SharedBy != nil:
 		return endStranger(c.SharedBy, c.Datname)
@@ -180,7 +191,8 @@ func (a adviser) forJobs(table *jobTable, leader string) advice {
 	switch {
 	case job.State == jobtable.Failing:
 		return advice{
-			Text:    "Fix the error of the job " + job.Name + ", which " + commandShows,
+			Text: "Fix the job " + job.Name + ", and pause it meanwhile if it crashes its process; for its error, " +
+				"see what " + commandShows,
 			Command: a.command("jobs", a.jobFlags(job)...), Runbook: runbookFailing,
 		}
 	case job.State == jobtable.Interrupted:

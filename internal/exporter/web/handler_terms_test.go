@@ -41,7 +41,7 @@ func TestOngoingTermsBelongToWatchedLocks(t *testing.T) {
 	failed.Err = fmt.Errorf("refused")
 	failed.Locks[0].Known = false
 	r.poll(t, "one", failed) // the term may continue
-	requireTerms("7 true false, 6 false true", "now, "+seen)
+	requireTerms("7 true false, 6 false true", seen+", end unknown")
 
 	locks, all := r.targets[0].Locks, r.targets
 	r.targets[0].Locks = []lockwatch.Lock{{Name: "other"}}

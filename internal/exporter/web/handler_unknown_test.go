@@ -84,7 +84,7 @@ func TestHoldersOmitInvisibleDetails(t *testing.T) {
 			lockwatch.Holder{PID: 7, ApplicationName: "shop/api-1", Usename: "api"},
 			map[string]any{"visible": false, "application_name": "shop/api-1", "usename": "api"},
 			"backend 7, shop/api-1, api (other details not visible)",
-			"User api Client not visible",
+			"User api Client not visible Last statement 1 second ago Waiting sessions 2 Without pg_read_all_stats",
 		},
 		{
 			lockwatch.Holder{PID: 7, Visible: true, Usename: "api"},

@@ -128,6 +128,9 @@ func (s pastSource) readTable(p *past, name status.LockName, key string, from ti
 func (p *past) addPresent(v *view, skew time.Duration) {
 	_, from := p.timeline.Span()
 	if !v.IsKnown() {
+		for i := range p.Terms {
+			p.Terms[i].Ongoing = false // it may have ended
+		}
 		p.timeline.Set(status.Period{From: cmp.Or(from, p.now), To: p.now, Kind: status.Unseen})
 		return
 	}

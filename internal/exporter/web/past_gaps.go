@@ -17,7 +17,7 @@ const (
 	minCardGaps = 10
 	maxCardGaps = 500
 	maxPageGaps = 5000
-	// minListedUnknown keeps a restart of the exporter out of the lists.
+	// minListedUnknown keeps a restart of the exporter out of the lists, unless it splits an outage.
 	minListedUnknown = time.Minute
 )
 
@@ -36,15 +36,17 @@ type listedGap struct {
 // newGapList shows the newest and the longest gaps. It does the same for unknown periods, which displace no gap.
 func newGapList(p *past, cards int) (list gapList) {
 	var gaps, unknown []listedGap
+	var newer status.Kind
 	for period := range p.timeline.Periods() {
 		listed := listedGap{period, !period.To.Before(p.now)}
 		switch {
 		case period.Within(p.Total.From, p.now).Length() <= 0:
 		case period.Kind == status.Gap:
 			gaps = append(gaps, listed)
-		case period.IsUnrecorded() && period.Length() >= minListedUnknown:
+		case period.IsUnrecorded() && (period.Length() >= minListedUnknown || newer == status.Gap):
 			unknown = append(unknown, listed)
 		}
+		newer = period.Kind
 	}
 
 	for _, all := range [][]listedGap{gaps, unknown} {

@@ -390,7 +390,11 @@ func TestPageListsLongUnknownPeriods(t *testing.T) {
 		"from before the range": {[]streak{a, {7299, "", ""}, b}, "Unknown for 2 hours, from 1999-12-31 21:58:20 UTC"},
 		"before the range":      {[]streak{a, {7299, "", ""}, {4000, "b", "leads"}}, ""},
 		"a restart":             {[]streak{a, {158, "", ""}, b}, ""},
-		"an unverified holder":  {[]streak{a, {399, "c", "unverified"}, b}, ""},
+		"a restart in a gap": {
+			[]streak{a, {200, "", "free"}, {149, "", ""}, {130, "", "free"}},
+			"Unknown for 20 seconds, from 1999-12-31 23:57:30 UTC",
+		},
+		"an unverified holder": {[]streak{a, {399, "c", "unverified"}, b}, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t, "one")
