@@ -102,7 +102,7 @@ func TestUnexpectedReplicaIsNoPlainLeader(t *testing.T) {
 	}
 	e := startExporter(t, config)
 	e.awaitBody(t, "/", `<section class="lock unsure" `)
-	e.awaitBody(t, "/", "Reason: api-1 is not an expected application")
+	e.awaitBody(t, "/", "Reason: shop-api/api-1 is not an expected application")
 }
 
 // The replica only takes the lock and sends SELECT 1.

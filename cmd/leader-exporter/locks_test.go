@@ -231,8 +231,8 @@ func TestAuxiliaryLocksOfTheLibraryAreNoElections(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_ELECTION", "reports")
 	_, lines := listed(t, exitOK)
 	requireLines(t, lines,
-		fmt.Sprintf("default postgres %v exclusive library watched=false api-1 waiters=0", billing),
-		fmt.Sprintf("default postgres %v exclusive auxiliary watched=false api-1 waiters=0", billing.Term(fence)),
+		fmt.Sprintf("default postgres %v exclusive library watched=false shop-api/api-1 waiters=0", billing),
+		fmt.Sprintf("default postgres %v exclusive auxiliary watched=false shop-api/api-1 waiters=0", billing.Term(fence)),
 		"default postgres 42 exclusive library watched=false own-key waiters=0",
 		fmt.Sprintf("default postgres %v exclusive auxiliary watched=false own-key waiters=0", own.Term(3)),
 		fmt.Sprintf("default postgres %v shared auxiliary watched=false late waiters=0", barrier),

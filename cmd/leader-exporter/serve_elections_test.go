@@ -86,7 +86,7 @@ func TestExporterNamesTheReplicaThatLeads(t *testing.T) {
 		want := "shop-api/" + leads
 		for path, pattern := range map[string]string{
 			"/metrics":      `leader_lock_foreign_holder{.*} 0\n(?s:.*)leader_lock_holder_info{application_name="` + want + `"`,
-			"/":             `class="lock good"(?s:.*)<strong>` + leads + " leads</strong>",
+			"/":             `class="lock good"(?s:.*)<strong>` + want + " leads</strong>",
 			"/api/v1/terms": `"` + want + `".*"ongoing":true`,
 		} {
 			pgtest.Eventually(t, patience, path+" shows that "+want+" leads", func() (bool, string) {

@@ -85,7 +85,7 @@ func TestPackagedExporterOnDebian(t *testing.T) {
 		t.Fatalf("the installation does not say how to give the exporter a role:\n%s", message)
 	}
 	m.run(t, "runuser -u postgres -- "+grant[1])
-	wait(t, "the status page says who leads", m.shows("/", `>api leads<`))
+	wait(t, "the status page says who leads", m.shows("/", `api leads<`))
 	t.Logf("from apt to a page that says who leads: %v", time.Since(begin).Round(time.Second))
 
 	for _, metric := range []string{
@@ -218,7 +218,7 @@ func (m machine) testRPM(t *testing.T) {
 		t.Fatalf("the installation does not say how to start the exporter:\n%s", message)
 	}
 	m.run(t, start[1])
-	wait(t, "the status page says who leads", m.shows("/", `>api leads<`))
+	wait(t, "the status page says who leads", m.shows("/", `api leads<`))
 	m.run(t, "sed -i 's/name: local/name: edited/' "+configuration+"; rpm --upgrade --force --nodeps /packages/*.rpm")
 	wait(t, "the edited configuration applies", m.shows("/metrics", `leader_lock_up\{target="edited"\} 1`))
 	m.run(t, "rpm --erase leader-exporter; test -s "+configuration+".rpmsave; test -s /var/lib/leader-exporter/history")

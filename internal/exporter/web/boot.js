@@ -5,5 +5,7 @@ if (!location.pathname.endsWith("/")) {
 	document.head.append(base);
 }
 
-// A page whose script cannot be loaded must not stay as it is. The script cancels this timer.
-window.reloading = setTimeout(() => location.reload(), 10000);
+// A page whose script cannot be loaded must not stay as it is.
+addEventListener("load", () => {
+	if (!window.isRefreshing) setTimeout(() => location.reload(), 10000);
+});
