@@ -131,7 +131,7 @@ func TestStatusPageInEachState(t *testing.T) {
 	// The watcher keeps a gap only if it is longer than a handover.
 	pgtest.Eventually(t, patience, "the gap has lasted 7 seconds", func() (bool, string) {
 		text := eval[string](t, b, `document.querySelector(".gaps").innerText`)
-		return regexp.MustCompile(`^Gap of (([7-9]|\d\d) seconds|\d+ minute)`).MatchString(text), text
+		return regexp.MustCompile(`^Gap of at least (([7-9]|\d\d) seconds|\d+ minute)`).MatchString(text), text
 	})
 	if err := psql.Close(t.Context()); err != nil {
 		t.Fatal(err)

@@ -88,7 +88,7 @@ func (g listedGap) Text() string {
 	if g.IsUnrecorded() {
 		return fmt.Sprintf("Unknown for %s: the exporter has no record of who led.", when)
 	}
-	return fmt.Sprintf("Gap of %s: %s.", when, cause(g.Period))
+	return fmt.Sprintf("Gap of at least %s: %s.", when, cause(g.Period))
 }
 
 func cause(gap status.Period) string {

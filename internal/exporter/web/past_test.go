@@ -164,7 +164,7 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		},
 		"silent for a while": {
 			[]streak{{100, "b", "leads"}, {40, "b", "silent"}, {19, "b", "leads"}},
-			bLeads, "term 0+545, gap 545+255, term 800+200", "Gap of 26 seconds, from",
+			bLeads, "term 0+545, gap 545+255, term 800+200", "Gap of at least 26 seconds, from",
 		},
 		"free after unknown time": {
 			[]streak{a, {39, "", ""}, {10, "", "free"}},
@@ -193,7 +193,7 @@ func TestPageTellsLeadersFromGapsAndUnknownTime(t *testing.T) {
 		},
 		"a short gap in a long day": {
 			[]streak{{100_000, "a", "leads"}, {27, "", "free"}, b},
-			bLeads, "term 0+1000", "Gap of 6 seconds, from",
+			bLeads, "term 0+1000", "Gap of at least 6 seconds, from",
 		},
 	} {
 		for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
@@ -215,11 +215,11 @@ func TestPageJudgesTermsOfEarlierReleasesByName(t *testing.T) {
 		}{
 			"free": {
 				past("free", 40, a), nobodyLeads, "term 0+600, gap 600+400",
-				"Gap of 40 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
+				"Gap of at least 40 seconds so far, from 1999-12-31 23:59:20 UTC: no session held the lock exclusively.",
 			},
 			"psql outlasts a restart of the exporter": {
 				past("no_replica", 5, a, termOf("psql", 40, 0)),
-				nobodyLeads, "term 0+600, gap 600+400", "Gap of 40 seconds so far",
+				nobodyLeads, "term 0+600, gap 600+400", "Gap of at least 40 seconds so far",
 			},
 			"psql has left": {
 				past("", 0, a, termOf("psql", 40, 20)), "unsure: Unknown who leads; Last leader: a",
@@ -300,7 +300,8 @@ func TestManyShortGapsHideNoLongOneAndLeaveTheWeekGreen(t *testing.T) {
 
 		const path = "/?range=7d"
 		shown, folded := r.listed(path)
-		if shown != "Gap of 20 seconds; Gap of 20 seconds; Gap of 2 hours 59 minutes" || strings.Count(folded, "Gap") != 158 {
+		const want = "Gap of at least 20 seconds; Gap of at least 20 seconds; Gap of at least 2 hours 59 minutes"
+		if shown != want || strings.Count(folded, "Gap") != 158 {
 			t.Errorf("the card shows %q, and has %d more", shown, strings.Count(folded, "Gap"))
 		}
 		if red := r.redWidth(path); red < 20 || red > 25 {
