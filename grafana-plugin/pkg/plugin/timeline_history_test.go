@@ -151,28 +151,33 @@ func awaitLead(t *testing.T, database string) {
 	})
 }
 
-// requireSameBars compares the timelines of page and plugin with each other and with what happened. It returns the
-// bars, with the page's precision of a second.
+// requireSameBars compares the timelines of page and plugin with each other and with what happened. It returns what
+// [pageBars] does.
 func requireSameBars(t *testing.T, p *process, happened []bar) (page []string) {
 	t.Helper()
 	var bars []bar
 	eventually(t, func() (bool, any) { // a poll can come between the requests
 		bars, page = pluginBars(t, p), pageBars(t, p)
-		// The page has a bar for each cause of a gap, as the annotations do, and none for a handover.
+		// The page lists each cause of a gap, as the annotations do.
 		var plugin []string
-		for _, b := range bars[1:] { // without the time before the exporter's start
-			if b.state != "handover" && b.state != "no leader" {
-				plugin = append(plugin, b.from.Format(time.DateTime)+" "+b.state)
-			}
-		}
 		d := instance(t, backend.DataSourceInstanceSettings{URL: p.url})
 		marks := ask(t, d, "annotations", `{}`, recent()).Frames[0]
 		for row := range marks.Rows() {
 			if from, _ := cell(t, marks, "time", row).(time.Time); cell(t, marks, "title", row) == "no leader" {
-				plugin = append(plugin, from.Format(time.DateTime)+" no leader")
+				plugin = append(plugin, from.Format(time.DateTime))
 			}
 		}
 		slices.Sort(plugin)
+
+		classes := map[string]string{"a": "term", "b": "term", "no leader": "gap", "unknown": "unknown"}
+		var drawn []string
+		for _, b := range bars[1:] { // without the time before the exporter's start
+			if b.state != "handover" {
+				drawn = append(drawn, classes[b.state])
+			}
+		}
+		plugin = append(plugin, slices.Compact(drawn)...)
+
 		return slices.Equal(page, plugin) && bars[len(bars)-1].state == "b", fmt.Sprintf("page %q, plugin %q", page, plugin)
 	})
 	for _, want := range happened {
@@ -203,15 +208,26 @@ func pluginBars(t *testing.T, p *process) (bars []bar) {
 	return bars
 }
 
-func pageBars(t *testing.T, p *process) (bars []string) {
+// pageBars returns when each gap began, to the second, and then the classes of the bars without handovers. Both begin
+// with the oldest.
+func pageBars(t *testing.T, p *process) []string {
 	t.Helper()
-	pattern := regexp.MustCompile(`<rect class="(\w+)"[^>]*><title>([^,]*), (?:from )?([\d-]+ [\d:]+) UTC`)
-	for _, match := range pattern.FindAllStringSubmatch(statusPage(t, p), -1) {
-		states := map[string]string{"term": match[2], "gap": "no leader", "unknown": "unknown"}
-		bars = append(bars, match[3]+" "+states[match[1]])
+	page := statusPage(t, p)
+
+	var gaps []string
+	for _, match := range regexp.MustCompile(`<li>Gap [^,]*, from (\S+ \S+) UTC`).FindAllStringSubmatch(page, -1) {
+		gaps = append(gaps, match[1])
 	}
-	slices.Sort(bars)
-	return bars
+	slices.Sort(gaps)
+
+	var drawn []string
+	bars, _, _ := strings.Cut(page, `<g class="marks">`)
+	for _, match := range regexp.MustCompile(`<rect class="(term|gap|unknown)"`).FindAllStringSubmatch(bars, -1) {
+		drawn = append(drawn, match[1])
+	}
+	slices.Reverse(drawn)
+
+	return append(gaps, slices.Compact(drawn)...)
 }
 
 func statusPage(t *testing.T, p *process) string {
