@@ -27,18 +27,27 @@ groups:
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s]) unless on (deployment, election) (
                 last_over_time(leader_lock_led[1h]) == 1
                 and last_over_time(leader_lock_terms_total{lock="background-leader"}[2m10s])
-                and on (deployment, instance, target) last_over_time(leader_lock_up[2m10s]) == 1
-                unless on (deployment, instance, target) last_over_time(leader_lock_database_in_recovery[2m10s]) == 1
+                and on (deployment, instance, target) (
+                  last_over_time(leader_lock_up[2m10s]) == 1
+                  unless last_over_time(leader_lock_database_in_recovery[2m10s]) == 1
+                )
               )
-              # NO_SERVER: The exporter watched the lock within six hours, but has restarted without a server, and shows no lock.
+              # NO_SERVER: The exporter watched the lock within six hours, but has died, or restarted without a server.
               or 0 * last_over_time(leader_lock_terms_total{lock="background-leader"}[6h])
                 unless on (deployment, target) last_over_time(leader_lock_terms_total[2m10s])
                 unless on (deployment) plexsphere_background_leader
-                # Only while no target answers. During a reboot, the exporter's last word counts.
-                and on (deployment) (
-                  max by (deployment) (last_over_time(leader_lock_up[2m10s]))
-                  or max by (deployment) (last_over_time(leader_lock_up[10m]))
-                ) == 0
+                # Only while no primary answers. Each target gets a rank, which is odd for an answer. The highest one decides.
+                and on (deployment) max by (deployment) (
+                  (
+                    # 3 or 2: what an exporter says now.
+                    2 + last_over_time(leader_lock_up[2m10s])
+                    # 1 or 0: its last word, which counts during a reboot.
+                    or last_over_time(leader_lock_up[10m])
+                    # 0: its scrapes still fail after that, so it may have died with its server. A removed target has no up.
+                    or on (job, instance) 0 * last_over_time(leader_lock_up[6h]) and on (job, instance) up == 0
+                  )
+                  unless last_over_time(leader_lock_database_in_recovery[10m]) == 1
+                ) % 2 == 0
             )
             # CLAIM: A replica claims to lead in its latest scrape.
             unless on (deployment, election)
@@ -59,7 +68,7 @@ groups:
                 )[4m:15s])
                 or max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[4m])
                 # A leader that is too new for those samples counts as 0 seconds. So do three terms that no scrape has met.
-                or 0 * plexsphere_background_leader_term_start_timestamp_seconds{ago="0"}
+                or 0 * plexsphere_background_leader_term_start_timestamp_seconds
                   and ignoring (ago) plexsphere_background_leader >= 1
                 or 0 * leader_lock_led{lock="background-leader"} and delta(leader_lock_terms_total[15m]) > 2.5
               ) < 60) - 1
@@ -134,6 +143,11 @@ groups:
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0
               and on (target) (leader_lock_up%[1]s == 0 unless %[2]s) %[3]s)` $servers $old $onlyOwn
               | query }} The exporter cannot ask the database (reason: {{ first . | label `reason` }}).{{ end }}
+            {{- range printf `group by (job, instance) (last_over_time(leader_lock_terms_total%[1]s[6h])
+              unless on () last_over_time(leader_lock_terms_total%[1]s[2m10s]))` $ofLock | query | sortByLabel `instance` }}
+              {{- if printf `up{job=%q,instance=%q} == 0` (label `job` .) (label `instance` .)
+                | query }} Prometheus cannot scrape the exporter {{ label `instance` . }}.{{ end }}
+            {{- end }}
             {{- if printf `min(last_over_time(leader_lock_database_in_recovery%s[2m10s]) %s) == 1` $servers $onlyOwn
               | query }} The exporter reaches only a standby server.{{ end }}
             {{- $failed := printf `plexsphere_background_leader_failed_attempts_total%s` $ofElection }}
@@ -225,6 +239,11 @@ groups:
             {{- with printf `topk(1, increase(leader_exporter_poll_failures_total%[1]s[5m]) > 0
               and on (target) (leader_lock_up%[1]s == 0 unless %[2]s) %[3]s)` $servers $old $onlyOwn
               | query }} The exporter cannot ask the database (reason: {{ first . | label `reason` }}).{{ end }}
+            {{- range printf `group by (job, instance) (last_over_time(leader_lock_terms_total%[1]s[6h])
+              unless on () last_over_time(leader_lock_terms_total%[1]s[2m10s]))` $ofLock | query | sortByLabel `instance` }}
+              {{- if printf `up{job=%q,instance=%q} == 0` (label `job` .) (label `instance` .)
+                | query }} Prometheus cannot scrape the exporter {{ label `instance` . }}.{{ end }}
+            {{- end }}
             {{- if printf `min(last_over_time(leader_lock_database_in_recovery%s[2m10s]) %s) == 1` $servers $onlyOwn
               | query }} The exporter reaches only a standby server.{{ end }}
             {{- $failed := printf `plexsphere_background_leader_failed_attempts_total%s` $ofElection }}
@@ -246,6 +265,8 @@ groups:
             max_over_time(leader_lock_term_age_seconds{lock="background-leader"}[2m])
             or abs(last_over_time(plexsphere_background_leader_term_end_timestamp_seconds[2m])
               - last_over_time(plexsphere_background_leader_term_start_timestamp_seconds[2m]))
+            # A new term that no scrape of the exporter has met counts as 0 seconds.
+            or 0 * (leader_lock_terms_total{lock="background-leader"} > leader_lock_terms_total offset 2m)
           ) < 60
         for: 15s
         labels: {severity: critical}
@@ -810,7 +831,7 @@ groups:
         annotations:
           summary: The background loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} is overdue.
           description: |-
-            For at least 5m, the loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} has been overdue. A due time has passed, and no successful pass is recorded for it.
+            For at least 5m, the loop {{ $labels.loop }} of deployment {{ or $labels.deployment `(no label)` }} has been overdue. Either a due time has passed without a recorded success, or the next one is later than the job's schedule allows.
             {{- $ofDeployment := printf `{deployment=%q}` (or $labels.deployment "") }}
             {{- $ofLoop := printf `{deployment=%q,loop=%q}` (or $labels.deployment "") (or $labels.loop "") }}
             {{- $outdated := `(%[1]s < on (%[2]s) group_left () max by (%[2]s) (%[1]s)%[3]s

@@ -62,8 +62,10 @@ func serve(ctx context.Context, database string, mux *http.ServeMux, registerer 
 	}
 
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		if err := errors.Join(expire.Ready(r.Context()), supervisor.Ready(r.Context())); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		// The errors of your work can contain secrets, so only the log has them.
+		if errors.Join(expire.Ready(r.Context()), supervisor.Ready(r.Context())) != nil {
+			http.Error(w, "failing, see the log", http.StatusServiceUnavailable)
+			return
 		}
 	})
 	if err := supervisor.Run(ctx); err != nil {
