@@ -18,6 +18,7 @@ func Quote(text string) string {
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 	}
 
+	// A shell without $'…', such as dash, would take \' for the end of the word, and run the rest.
 	quoted := strconv.Quote(text)
-	return "$'" + strings.ReplaceAll(quoted[1:len(quoted)-1], "'", `\'`) + "'"
+	return "$'" + strings.ReplaceAll(quoted[1:len(quoted)-1], "'", `\047`) + "'"
 }

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/demo/workload"
+	"github.com/plexsphere/leader-exporter/internal/shell"
 )
 
 const (
@@ -90,8 +90,8 @@ func (s *stack) showAddresses(ctx context.Context) {
 	s.showInGrafana(ctx)
 	s.say("log files: %s", s.Path("*.log"))
 	s.say("An empty database for your own replicas: %s", s.database.DSN("tutorial"))
-	s.say("To see the sum, and whether it would page you: '%s' doctor --prometheus.url=http://%s",
-		strings.ReplaceAll(s.cfg.Exporter, "'", `'\''`), s.monitor.Prometheus)
+	s.say("To see the sum, and whether it would page you: %s doctor --prometheus.url=http://%s",
+		shell.Quote(s.cfg.Exporter), s.monitor.Prometheus)
 }
 
 // showCommands prints what to try.

@@ -72,7 +72,7 @@ func mutingRows() []row {
 	}
 
 	return slices.Concat([]row{
-		{"silence", "no no 1", "by me .why.*manager-1:9093' silence expire '7'", func(s *setup) {
+		{"silence", "no no 1", "by me .why.*manager-1:9093 silence expire 7", func(s *setup) {
 			s.silence("active", prod)
 		}},
 		{"silence of one alert", "yes no 1", "silence", func(s *setup) { s.silence("active", `alertname=~".*Multiple"`) }},
