@@ -42,12 +42,13 @@ const (
 		error_at FROM %s WHERE ` + isJob
 
 	// beginSQL writes nothing if an operator has paused the job since it was read, or if the last leader has
-	// meanwhile recorded the end of the attempt that seemed interrupted.
+	// meanwhile recorded the end of the attempt that seemed interrupted. $10 is a time that has passed, and by which
+	// the pause that was read has ended. The server's clock would not do, because a column without a zone has UTC.
 	beginSQL = `INSERT INTO %s AS stored (election, name, due, began, replica, term, failures, interruptions)
 		VALUES ($1, $2, $3, pg_catalog.clock_timestamp(), $4, $5, $6, $7) ON CONFLICT (election, name) DO UPDATE
 		SET due = $3, began = excluded.began, ended = NULL, replica = $4, term = $5, failures = $6, interruptions = $7,
 			error = coalesce($8, stored.error), error_at = CASE WHEN $8 IS NULL THEN stored.error_at ELSE excluded.began END
-		WHERE (stored.paused_until OPERATOR(pg_catalog.>) excluded.began) IS NOT TRUE
+		WHERE (stored.paused_until OPERATOR(pg_catalog.>) $10) IS NOT TRUE
 			AND (stored.ended IS NULL OR NOT $9) RETURNING began`
 
 	// stillDueSQL follows beginSQL, because a command that skips or removes the job locks the attempt's row first.
@@ -130,7 +131,8 @@ func (s storedAttempt) interpret(r row, seenToEnd attemptID) attempt {
 
 	// An attempt for another due time was not interrupted, whatever it says. The run has succeeded, perhaps without a
 	// record, or an operator has skipped it.
-	if s.due.Time.Equal(r.due) {
+	isForDueTime := jobtable.IsAttemptFor(s.due.Time, r.due, r.lastDue)
+	if isForDueTime {
 		a.interruptions = s.interruptions
 		a.isInterrupted = s.hasNoEnd && !a.id.is(seenToEnd)
 		a.wasStopped = !s.hasNoEnd && !s.errorAt.Time.After(s.began.Time) && r.lastDue.Before(r.due)
@@ -144,7 +146,7 @@ func (s storedAttempt) interpret(r row, seenToEnd attemptID) attempt {
 		a.failures++
 	}
 
-	if a.mayCrash() || jobtable.HasFailed(r.due, s.due.Time, s.errorAt.Time, a.failures) {
+	if a.mayCrash() || isForDueTime && jobtable.HasFailed(r.due, s.errorAt.Time, a.failures) {
 		a.failuresOfDueTime = a.failures
 	}
 	return a
@@ -191,8 +193,8 @@ func (j *Job) insertAttempt(ctx context.Context, tx pgx.Tx, r row) (id attemptID
 	}
 
 	err = tx.QueryRow(ctx, fmt.Sprintf(beginSQL, j.attempts().name), t.Election, j.config.Name, toColumn(r.due),
-		jobtable.Shorten(t.Replica), t.Fence, last.failures, last.interruptions, newError, last.isInterrupted).
-		Scan(&id.began)
+		jobtable.Shorten(t.Replica), t.Fence, last.failures, last.interruptions, newError, last.isInterrupted,
+		toColumn(later(r.due, last.pausedUntil))).Scan(&id.began)
 	if err != nil {
 		return id, err
 	}

@@ -212,3 +212,16 @@ func TestOperationsRefuseATableThatChangesTheDueTime(t *testing.T) {
 		})
 	}
 }
+
+// S20: The leader would not run a time that the table has rounded to that of the last run.
+func TestRunNowIsNotRoundedToTheLastRun(t *testing.T) {
+	t.Parallel()
+	s := translatedTables(t, bothTables, "timestamptz(0)", "UTC")
+	s.addRow("@daily", "UTC", "'2100-01-01'")
+
+	// This stands for a run that has been due within the same second.
+	s.exec(`CREATE FUNCTION just_ran() RETURNS trigger LANGUAGE plpgsql AS
+			'BEGIN new.last_due = new.next_due; RETURN new; END';
+		CREATE TRIGGER just_ran BEFORE UPDATE ON plexsphere_schedule FOR EACH ROW EXECUTE FUNCTION just_ran()`)
+	_ = s.do(s.Pool(t), "run", changedTime)
+}

@@ -39,6 +39,7 @@ var (
 	ErrNoJob = errors.New("there is no such job")
 
 	// ErrRunning is wrapped by the error of [RunNow], [Skip] and [Remove] if the job is running. Nothing has changed.
+	// They see the run of a job of [New] only in the table of [AttemptsSQL].
 	ErrRunning = errors.New("the job is running")
 )
 
@@ -46,7 +47,7 @@ var (
 // regular due times stay as they are. It returns an error if the job is paused or running.
 func RunNow(ctx context.Context, db DB, job Ref) error {
 	return operate(ctx, db, verbRun, job, func(o *operation) error {
-		if o.isPaused {
+		if o.pausedUntil.After(o.now) {
 			return errors.New("the job is paused: resume it first")
 		}
 		if err := o.lockIdle(ctx); err != nil {
@@ -54,7 +55,7 @@ func RunNow(ctx context.Context, db DB, job Ref) error {
 		}
 
 		due := o.now
-		if o.due.Before(due) {
+		if o.due.Before(due) && !o.due.Equal(o.lastDue) { // The leader does not run the last due time again.
 			due = o.due
 		}
 
@@ -63,12 +64,21 @@ func RunNow(ctx context.Context, db DB, job Ref) error {
 			return err
 		}
 
-		// An extra run has no exact time, so the table may round it, but not to the time of the last run.
-		if isRounded(due, stored.due) && !stored.due.Equal(stored.lastDue) {
+		// An extra run has no exact time, so the table may round it, but not to a time that stands for another run.
+		if isRounded(due, stored.due) && !stored.due.Equal(stored.lastDue) && !o.mayReplaceRegularRun(stored.due) {
 			return nil
 		}
 		return checkStored(o.tables.DueTimes, due, stored.due)
 	})
+}
+
+// mayReplaceRegularRun reports whether the leader could take the time of an extra run for a later, regular due time.
+func (o *operation) mayReplaceRegularRun(extra time.Time) bool {
+	c, err := calendar.Stored(o.spec, o.zone)
+	if err != nil {
+		return extra.Nanosecond() == 0
+	}
+	return c.Meant(extra).After(extra)
 }
 
 // Skip gives up all due times of the job that have passed, and counts them in the column missed. It returns the next
@@ -133,8 +143,12 @@ func Pause(ctx context.Context, db DB, job Ref, d time.Duration) (until time.Tim
 func Resume(ctx context.Context, db DB, job Ref) error {
 	return operate(ctx, db, verbResume, job, func(o *operation) error {
 		// The end of the pause stays in the row, so that the job does not count as overdue at once.
-		_, err := o.setPause(ctx, `CASE WHEN paused_until > $3 THEN $3 ELSE paused_until END`, o.now)
-		return err
+		end := o.now.Truncate(time.Second) // No column rounds that into the future.
+		stored, err := o.setPause(ctx, `CASE WHEN paused_until > $3 THEN $3 ELSE paused_until END`, end)
+		if err != nil || stored.Before(end) {
+			return err
+		}
+		return checkStored(o.tables.DueTimes, end, stored)
 	})
 }
 

@@ -136,6 +136,20 @@ func TestMoveIsAtomicAndNeedsNoOldAttempts(t *testing.T) {
 	}
 }
 
+// S19: The SQL has the role's name, which can need quotes.
+func TestMoveWorksForARoleWithAHyphen(t *testing.T) {
+	t.Parallel()
+	s := newSchemas(t)
+	s.setUp("SET LOCAL ROLE APP; " + bothTables + insertRow + "SET LOCAL search_path = private; " + schedule.TableSQL)
+	s.setUp(`ALTER ROLE APP RENAME TO "APP-api"`)
+
+	pool := s.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = s.Name + "-api" })
+	r := newReplica(t, pool, "", "@every 20ms")
+	r.Schema = "private"
+	s.exec(r.run(t, insertRun).awaitRefusal(t))
+	await(t, s.DB, "SELECT count(*) > 0 FROM runs")
+}
+
 // S19: A test with its own schema runs beside the rows of a developer, if it follows the error to its own election.
 func TestJobOfASeparateElectionLeavesTheOtherRowAlone(t *testing.T) {
 	t.Parallel()

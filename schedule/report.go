@@ -101,6 +101,13 @@ func (j *Job) reportRun(term context.Context, began time.Time, outcome pass.Outc
 	j.runner.End(term, time.Since(began), outcome, err)
 }
 
+// reportNoRepeat warns that the job was planned anew, because its due time was that of its last run.
+func (j *Job) reportNoRepeat(term context.Context, r row) {
+	j.runner.Logger.WarnContext(term, "background job does not repeat the due time of its last run",
+		slog.String("loop", j.config.Name), slog.Time("due", j.dueInZone(r)),
+		slog.String("hint", "for an extra run, use leader-exporter jobs run, or schedule.RunNow"))
+}
+
 // reportSecondLateNil warns of a run that counts as done, although the end of a term may have cut it short twice.
 func (j *Job) reportSecondLateNil(term context.Context, r row) {
 	j.runner.Logger.WarnContext(term, "background job may be unfinished, but this replica does not repeat it again",

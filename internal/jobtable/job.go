@@ -35,15 +35,16 @@ type Job struct {
 	PausedUntil time.Time // It is zero unless the job is paused now.
 
 	// The other fields come from the table of attempts.
-	IsRunning bool
-	IsLate    bool // Its State is OK, but it has been due for over a minute, and nobody runs it.
-	MayHang   bool // The run has lasted far beyond the following due time.
-	Began     time.Time
-	Took      time.Duration // It is zero if the attempt has no end.
-	Replica   string
-	Failures  int // It counts the failures since the last success.
-	ErrorAt   time.Time
-	Error     string // It stays after a later success. It is empty unless the reader asked for it.
+	IsRunning  bool
+	IsCutShort bool // The attempt for NextDue has no end, and its term is over.
+	IsLate     bool // Its State is OK, but it has been due for over a minute, and nobody runs it.
+	MayHang    bool // The run has lasted far beyond the following due time.
+	Began      time.Time
+	Took       time.Duration // It is zero if the attempt has no end.
+	Replica    string
+	Failures   int // It counts the failures since the last success.
+	ErrorAt    time.Time
+	Error      string // It stays after a later success. It is empty unless the reader asked for it.
 }
 
 // attempt is a row of the second table. The zero value stands for a job without one.
@@ -93,6 +94,7 @@ func (j *Job) complete(a attempt, now time.Time) {
 
 	j.IsTooFar = j.isTooFar(now)
 	j.IsRunning = j.isUnfinished(a) && a.termGoesOn
+	j.IsCutShort = j.isUnfinished(a) && !a.termGoesOn
 	j.MayHang = j.IsRunning && j.runsTooLong(now)
 	j.State = j.judge(a, now)
 	j.IsLate = j.State == OK && j.waited(a, now) > lateAfter
