@@ -196,6 +196,9 @@ func (w *world) record(all recording, deployment string, end int, random *rand.R
 		watchers := make([]watcher, len(e.databases))
 		target("exporter", e.instance, w.scrapeLock, func(now int) { e.poll(watchers, now) },
 			func(now int, export exportFunc) { e.export(watchers, now, export) })
+		if e.address != "" {
+			target("exporter", e.address, w.scrapeLock, func(int) {}, e.exportUp)
+		}
 	}
 	for now := 0; now < end && w.planned != (span{}); now += minute {
 		isPlanned := w.planned.has(now % cmp.Or(w.plannedEvery, forever))
