@@ -75,6 +75,10 @@ type Config struct {
 	// earlier Watcher does. It is called by the poll that resumes a term there. Optional. By default, the holder of that
 	// term counts as a leader, unless it is a prepared transaction or its name suggests that it is no replica.
 	HadLeader func(datname, lock string) bool
+	// PastLeaders are terms that have led before this Watcher, on any server. Optional. Until six hours after the End of
+	// such a term, or else its LastSeen, its lock counts as having had a leader. That holds only if the first poll of a
+	// primary finds its database, and if its key and its cluster have not changed. The Watcher does not change the slice.
+	PastLeaders []Term
 	// OnSnapshot is called with each new Snapshot, in order. Optional. The next poll waits until it returns.
 	OnSnapshot func(Snapshot)
 	// Logger receives one line for each change of state, for example when the target goes down. Default: slog.Default().

@@ -110,6 +110,7 @@ func (t *lockTracker) update(result pollResult, known bool, timing pollTiming) (
 		}
 	}
 
+	t.expectPastLeaders(result, timing)
 	return append(changes, t.updateUnseen(result, seen)...)
 }
 
@@ -255,7 +256,7 @@ func (t *lockTracker) states() []LockState {
 	for i, id := range t.ids() {
 		states[i] = t.locks[id].state
 		states[i].Leadership = t.locks[id].gaps.Leadership
-		if t.locks[id].hadLeader { // the alerts expect a leader only where Led is above zero
+		if t.locks[id].needsLeader() { // the alerts expect a leader only where Led is above zero
 			states[i].Led = max(states[i].Led, time.Millisecond)
 		}
 	}
