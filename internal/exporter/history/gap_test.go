@@ -67,6 +67,28 @@ func TestGapsAreSavedWhileTheyLastAndContinueAfterARestart(t *testing.T) {
 	})
 }
 
+func TestFreeLockIsRecordedAfterTheServersClockWasSetBack(t *testing.T) {
+	s, _ := openStore(t, "")
+	long, ahead, next := open(0, 1), open(3600, 2), open(200, 3)
+	see(s, &long, "leads", 0, 3590, long)
+	see(s, &ahead, "leads", 3600, 3610, ended(0, 3591, 1), ahead)
+	see(s, nil, "free", 100, 120, ended(3600, 3610, 2))
+	see(s, &next, "leads", 200, 210, next)
+	see(s, nil, "free", 211, 230, ended(200, 211, 3))
+
+	page, err := s.Terms(history.Query{})
+	must(t, err)
+	same(t, "gaps of the term in the future", describe(page.Terms[0].Gaps), "")
+	same(t, "gaps of the last term", describe(page.Terms[1].Gaps), "free 211-230")
+
+	s, _ = openStore(t, "")
+	see(s, &long, "leads", 0, 3590, long)
+	see(s, nil, "free", 100, 120, ended(0, 3590, 1))
+	page, err = s.Terms(history.Query{})
+	must(t, err)
+	same(t, "gaps of a term that ends in the future", describe(page.Terms[0].Gaps), "free 100-120")
+}
+
 func TestTooManyGapsBecomeUnknownTimeAndNeverLedTime(t *testing.T) {
 	s, _ := openStore(t, "")
 	term := open(0, 1)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/lockwatch"
@@ -232,17 +233,27 @@ func (p poll) closePrevious(
 	return isHandover
 }
 
-// seeFree adds the time in which a lock is free to its last term, if it has one.
+// seeFree adds the time in which a lock is free to the term before it, if it has one.
 func (p poll) seeFree(state *lockwatch.LockState) {
 	terms := p.store.terms.get(lockID{p.target, state.Datname, state.Lock})
+	if len(terms) > 0 {
+		p.endMissed(terms[len(terms)-1], state.Streak.End)
+	}
+
+	// After the server's clock was set back, the last terms lie in the future, or end there.
+	from := state.Streak.Start
+	future := newInstant(from.Add(p.slack()))
+	terms = terms[:sort.Search(len(terms), func(i int) bool { return future.before(terms[i].start) })]
 	if len(terms) == 0 {
 		return
 	}
 
-	p.endMissed(terms[len(terms)-1], state.Streak.End)
 	e := p.measured(terms[len(terms)-1], state)
-	isChange := e.advance(state.Streak.Start, false, p.slack())
-	e.add(Gap{later(state.Streak.Start, e.End), state.Streak.End, CauseOf(state)})
+	isChange := e.advance(from, false, p.slack())
+	if !future.before(newInstant(e.End)) {
+		from = later(from, e.End)
+	}
+	e.add(Gap{from, state.Streak.End, CauseOf(state)})
 
 	r := p.store.set(&e)
 	if isChange {
