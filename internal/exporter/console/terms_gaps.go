@@ -60,15 +60,11 @@ func (t judgedTerm) shownState() string {
 	return t.State
 }
 
-// longestLag is how old the last record of a lock can be while polls see it. A file has the last poll of a minute ago,
-// and clocks differ.
-const longestLag = 2 * time.Minute
-
 // gapPrinter fills the table of terms with their gaps.
 type gapPrinter struct {
 	table  *longTable
 	query  history.Query
-	each   status.EachTerm
+	source History
 	newest map[status.LockName]time.Time // the start of each lock's newest term
 }
 
@@ -83,7 +79,7 @@ func (p gapPrinter) isNewest(t status.Term) (bool, error) {
 		if p.query.HasPeriod() && !t.Ongoing {
 			q := name.Query()
 			q.Limit = 1
-			if _, err := p.each(q, func(last status.Term) error {
+			if _, err := p.source.Each(q, func(last status.Term) error {
 				newest = last.Start
 				return nil
 			}); err != nil {
@@ -116,7 +112,7 @@ func (p gapPrinter) print(t judgedTerm) error {
 		if isNewest && i == len(t.Gaps)-1 && !gap.End.Before(seen) && gap.Cause != history.Unknown {
 			end = "ongoing"
 			atLeast = "at least "
-			if time.Since(gap.End) > longestLag {
+			if p.source.hasStopped(t.LockName(), gap.End) {
 				end = "unknown"
 			}
 		}
@@ -127,7 +123,7 @@ func (p gapPrinter) print(t judgedTerm) error {
 		}
 	}
 
-	if isNewest && time.Since(seen) > longestLag {
+	if isNewest && p.source.hasStopped(t.LockName(), seen) {
 		p.printGap(t.Term, history.Gap{Start: seen, End: time.Now(), Cause: history.Unknown}, "now", "")
 	}
 
@@ -140,7 +136,7 @@ func (p gapPrinter) printTerm(t judgedTerm) {
 	lasted := length.Round(time.Millisecond).String()
 
 	switch {
-	case t.Ongoing && time.Since(t.LastSeen) > longestLag: // the exporter has lost its server
+	case t.Ongoing && p.source.hasStopped(t.LockName(), t.LastSeen): // the exporter has lost its server
 		t.AtLeast = true
 	case t.Ongoing:
 		end = "ongoing"

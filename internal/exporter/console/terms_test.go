@@ -15,7 +15,7 @@ import (
 )
 
 func printPages(w io.Writer, format string, q history.Query, read status.ReadTerms) (console.Printed, error) {
-	return console.PrintTerms(w, format, q, read.Each)
+	return console.PrintTerms(w, format, q, console.History{Each: read.Each})
 }
 
 func TestPrintTermsReadsPagesUpToTheLimit(t *testing.T) {

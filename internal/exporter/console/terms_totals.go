@@ -13,8 +13,7 @@ import (
 
 // totals returns a line for each lock, which says for how long it had no leader within the period of the query. isCut
 // says that the timelines lack older terms.
-func totals(timelines status.Timelines, q history.Query, isCut bool) string {
-	now := time.Now()
+func totals(timelines status.Timelines, source History, q history.Query, isCut bool) string {
 	period := "from %s to %s"
 	if isCut {
 		period = "only from %s to %s, because of --limit"
@@ -23,13 +22,10 @@ func totals(timelines status.Timelines, q history.Query, isCut bool) string {
 	var lines strings.Builder
 	for _, name := range slices.SortedFunc(maps.Keys(timelines), compareLocks) {
 		timeline := timelines[name]
-		_, end := timeline.Span()
-		if !end.IsZero() && now.Sub(end) > longestLag { // a recent end only means that the record lags
-			timeline.Set(status.Period{From: end, To: now, Kind: status.Unseen})
-			end = now
-		}
+		present := source.present(name, timeline)
+		timeline.EndWith(present)
 
-		total := timeline.Total(q.From, cmp.Or(q.To, end))
+		total := timeline.Total(q.From, cmp.Or(q.To, present.To))
 		if !total.From.Before(total.To) { // a moment has no length
 			continue
 		}

@@ -2,7 +2,6 @@ package console_test
 
 import (
 	"fmt"
-	"io"
 	"regexp"
 	"strconv"
 	"strings"
@@ -43,12 +42,12 @@ func recentTerms(count int) status.ReadTerms {
 
 // The minute by which the record of b lags is not unknown time.
 func TestEachLockHasItsOwnTotalOverAllPages(t *testing.T) {
-	printed, err := console.PrintTerms(io.Discard, "table", history.Query{}, recentTerms(3600).Each)
+	_, printed := printTerms(t, history.Query{}, recentTerms(3600).Each)
 
 	a, b, _ := strings.Cut(printed.Totals, "\n")
-	if err != nil || !strings.Contains(a, "no leader for 10h0m0s, unknown for 0s, from") ||
+	if !strings.Contains(a, "no leader for 10h0m0s, unknown for 0s, from") ||
 		!strings.Contains(b, "no leader for 0s, unknown for 10h0m0s, from") {
-		t.Errorf("%v\n%s", err, printed.Totals)
+		t.Error(printed.Totals)
 	}
 }
 
@@ -64,7 +63,7 @@ func TestTotalSaysThatTheLimitHasCutIt(t *testing.T) {
 func printTerms(t *testing.T, q history.Query, each status.EachTerm) (table string, printed console.Printed) {
 	t.Helper()
 	var out strings.Builder
-	printed, err := console.PrintTerms(&out, "table", q, each)
+	printed, err := console.PrintTerms(&out, "table", q, console.History{Each: each})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,6 +83,18 @@ func (t *Timeline) Add(term Term) {
 // Set replaces what the timeline has for the time of the period.
 func (t *Timeline) Set(p Period) { t.paint(p, func(Period) bool { return true }) }
 
+// EndWith lets the timeline end at the end of the present period, which is now by the server's clock. That period fills
+// the time after the record. A record that reaches into the future is from before the clock was set back. It is cut
+// off, and yields to the whole period.
+func (t *Timeline) EndWith(present Period) {
+	if _, end := t.Span(); end.Sub(present.To) <= Inexact {
+		present = present.Within(end, present.To)
+	}
+
+	t.periods = until(t.periods, present.To)
+	t.Set(present)
+}
+
 // paint adds the period where the timeline has nothing, or has a period that may be replaced.
 func (t *Timeline) paint(p Period, mayReplace func(Period) bool) {
 	if p.Length() <= 0 {

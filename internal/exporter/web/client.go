@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,11 +17,16 @@ import (
 )
 
 const (
-	// clientTimeout limits one request of ReadTerms.
+	// clientTimeout limits one request.
 	clientTimeout = 10 * time.Second
 	// maxTermBytes is the number of bytes that ReadTerms accepts per term. A term has about 400.
 	maxTermBytes = 4 << 10
+	// The most that ReadSeenLocks accepts. A lock has about 500 bytes.
+	maxLocks     = 20_000
+	maxLockBytes = 1 << 10
 )
+
+var errTooLarge = errors.New("the answer is too large")
 
 // The types that [ReadTerms] returns.
 type (
@@ -34,47 +40,21 @@ type (
 // malicious server can neither return more terms nor block ReadTerms for more than 10 seconds, but it can choose the
 // text of the error.
 func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q history.Query) (TermsResponse, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, clientTimeout, fmt.Errorf("no answer within %v", clientTimeout))
-	defer cancel()
-
-	address := exporter.JoinPath("api/v1/terms")
-	address.RawQuery = encodeQuery(q)
-
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
-	if err != nil {
-		return TermsResponse{}, err
-	}
-	if login := exporter.User; login != nil { // a redirect keeps the header, but not the login in the address
-		password, _ := login.Password()
-		request.SetBasicAuth(login.Username(), password)
-	}
-
-	response, err := client.Do(request)
-	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		return TermsResponse{}, err
-	}
-	defer response.Body.Close()
-
-	maxBytes := int64(q.Limit) * maxTermBytes
-	body := &io.LimitedReader{R: response.Body, N: maxBytes + 1}
-	decoder := json.NewDecoder(body)
-	if response.StatusCode != http.StatusOK {
-		return TermsResponse{}, refusal(response, decoder)
-	}
-
 	var page struct {
 		Terms [status.MaxTerms]*Term // the decoder ignores further elements of an array, but would let a slice grow
 		Next  string
 	}
-	switch err := decoder.Decode(&page); {
-	case body.N == 0:
-		return TermsResponse{}, fmt.Errorf("the answer is too large: the limit is %d KiB, or %d KiB per requested term",
-			maxBytes>>10, maxTermBytes>>10)
+
+	address := exporter.JoinPath("api/v1/terms")
+	address.RawQuery = encodeQuery(q)
+	maxBytes := int64(q.Limit) * maxTermBytes
+
+	switch err := get(ctx, client, address, maxBytes, &page); {
+	case errors.Is(err, errTooLarge):
+		return TermsResponse{}, fmt.Errorf("%w: the limit is %d KiB, or %d KiB per requested term",
+			err, maxBytes>>10, maxTermBytes>>10)
 	case err != nil:
-		return TermsResponse{}, fmt.Errorf("not a response of leader-exporter: %w", err)
+		return TermsResponse{}, err
 	}
 
 	terms := TermsResponse{Next: page.Next}
@@ -85,6 +65,65 @@ func ReadTerms(ctx context.Context, client *http.Client, exporter *url.URL, q hi
 	}
 
 	return terms, nil
+}
+
+// ReadSeenLocks asks a running exporter which locks its polls see now. It has the time limit of [ReadTerms], and
+// ignores all but the first 20,000 locks.
+func ReadSeenLocks(ctx context.Context, client *http.Client, exporter *url.URL) (map[status.LockName]bool, error) {
+	var response struct {
+		Locks [maxLocks]*struct {
+			status.LockName
+			Leads *bool // missing if the state is unknown
+		}
+	}
+	err := get(ctx, client, exporter.JoinPath("api/v1/locks"), maxLocks*maxLockBytes, &response)
+
+	seen := make(map[status.LockName]bool)
+	for _, lock := range &response.Locks {
+		if lock != nil && lock.Leads != nil {
+			seen[lock.LockName] = true
+		}
+	}
+	return seen, err
+}
+
+// get requests the address, and decodes a response of up to maxBytes.
+func get(ctx context.Context, client *http.Client, address *url.URL, maxBytes int64, into any) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, clientTimeout, fmt.Errorf("no answer within %v", clientTimeout))
+	defer cancel()
+
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
+	if err != nil {
+		return err
+	}
+	if login := address.User; login != nil { // a redirect keeps the header, but not the login in the address
+		password, _ := login.Password()
+		request.SetBasicAuth(login.Username(), password)
+	}
+
+	response, err := client.Do(request)
+	if err != nil {
+		if ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+		return err
+	}
+	defer response.Body.Close()
+
+	body := &io.LimitedReader{R: response.Body, N: maxBytes + 1}
+	decoder := json.NewDecoder(body)
+	if response.StatusCode != http.StatusOK {
+		return refusal(response, decoder)
+	}
+
+	switch err := decoder.Decode(into); {
+	case body.N == 0:
+		return errTooLarge
+	case err != nil:
+		return fmt.Errorf("not a response of leader-exporter: %w", err)
+	default:
+		return nil
+	}
 }
 
 // encodeQuery returns the parameters of /api/v1/terms for a query.

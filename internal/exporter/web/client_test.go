@@ -8,9 +8,11 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 func TestReadTermsTellsALargeAnswerFromABrokenOne(t *testing.T) {
@@ -38,5 +40,22 @@ func TestReadTermsTellsALargeAnswerFromABrokenOne(t *testing.T) {
 				t.Errorf("got %s; want %q in it", got, c.want)
 			}
 		})
+	}
+}
+
+func TestReadSeenLocksLeavesOutThoseThatAreUnknown(t *testing.T) {
+	r := newRig(t, "held", "free", "slow", "new")
+	r.poll(t, "held", heldBy(7, "api", time.Now(), true))
+	r.poll(t, "free", free())
+	r.poll(t, "slow", lockwatch.Snapshot{Locks: []lockwatch.LockState{{Datname: "db", Lock: lockName, Expired: true}}})
+	server := httptest.NewServer(r.handler)
+	defer server.Close()
+
+	address := &url.URL{Scheme: "http", Host: server.Listener.Addr().String()}
+	seen, err := web.ReadSeenLocks(t.Context(), server.Client(), address)
+
+	const want = "map[{free db background-leader}:true {held db background-leader}:true] <nil>"
+	if got := fmt.Sprint(seen, err); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

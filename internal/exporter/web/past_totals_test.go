@@ -30,7 +30,7 @@ type totals struct{ leaderless, unknown time.Duration }
 func (r *rig) totalsOfTerms(t *testing.T, from, to int) (sums totals) {
 	t.Helper()
 	q := history.Query{From: ago(from), To: ago(to), Limit: 1}
-	printed, err := console.PrintTerms(io.Discard, "table", q, status.ReadTerms(r.readTerms).Each)
+	printed, err := console.PrintTerms(io.Discard, "table", q, console.History{Each: status.ReadTerms(r.readTerms).Each})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,10 +154,10 @@ func BenchmarkPageAndTerms(b *testing.B) {
 			})
 
 			b.Run("terms", func(b *testing.B) {
-				each := status.EachTermOfFile(r.store)
+				file := console.History{Each: status.EachTermOfFile(r.store)}
 				for b.Loop() {
 					q := history.Query{From: ago(24 * 3600), Gaps: true}
-					if printed, err := console.PrintTerms(io.Discard, "table", q, each); err != nil || printed.Terms != size.terms {
+					if printed, err := console.PrintTerms(io.Discard, "table", q, file); err != nil || printed.Terms != size.terms {
 						b.Fatal(printed.Terms, err)
 					}
 				}
