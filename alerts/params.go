@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/runbooks"
 )
 
 // Params are the intervals and labels of your installation. The zero value generates the rules in deploy/prometheus.
@@ -84,7 +86,7 @@ func (p Params) withDefaults() Params {
 	setDefault(&p.EvaluationInterval, 15*time.Second)
 	setDefault(&p.GroupWait, 30*time.Second)
 	setDefault(&p.Lock, defaultLock)
-	setDefault(&p.RunbookBaseURL, "https://github.com/plexsphere/leader-exporter/blob/main/docs/runbooks")
+	setDefault(&p.RunbookBaseURL, runbooks.BaseURL)
 	setDefault(&p.Format, FormatPrometheus)
 	if len(p.GroupBy) == 0 {
 		p.GroupBy = []string{"deployment"}

@@ -26,9 +26,9 @@ func TestHolderIsUnverifiedIfItsStatementsAreHidden(t *testing.T) {
 		isSuperuser     bool
 		missing, advice string
 	}{
-		"plain role": {"", false, "pg_read_all_stats", "or pg_monitor"},
+		"plain role": {"", false, "pg_read_all_stats", "pg_monitor"},
 		"role that inherits nothing": {
-			"ALTER ROLE $database_plain NOINHERIT", false, "pg_read_all_stats", "run ALTER ROLE … INHERIT",
+			"ALTER ROLE $database_plain NOINHERIT", false, "pg_read_all_stats", "INHERIT",
 		},
 		"refused function": {
 			"REVOKE EXECUTE ON FUNCTION pg_stat_get_activity FROM public", false,

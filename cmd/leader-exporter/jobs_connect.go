@@ -65,10 +65,9 @@ func (c *jobsCommand) chooseTarget(all []config.Target) (config.Target, error) {
 
 // leaderDatabases returns the databases in which the lock of a wanted election is or was held, except one.
 func (c *jobsCommand) leaderDatabases(ctx context.Context, file config.Config, except string) (names []string) {
-	hadLeader := c.pastLocks(file)
-	for _, lock := range targets.Poll(ctx, c.targets, file, hadLeader) {
+	for _, lock := range targets.Poll(ctx, c.targets, file, c.pastLeaders(file)) {
 		if job := (jobtable.Job{Election: lock.Key}); lock.Datname != except && (c.isWanted(job) || c.isNamed(job)) &&
-			(lock.Holder != nil || hadLeader(lock.Target, lock.Datname, lock.Lock)) {
+			(lock.Holder != nil || lock.HadLeader) {
 			names = append(names, lock.Datname)
 		}
 	}

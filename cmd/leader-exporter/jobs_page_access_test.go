@@ -104,7 +104,7 @@ func TestKeyJobsSelectsWhereToLook(t *testing.T) {
 		change(dsn, jobs)
 		e.awaitShownJobs(t, "")
 		e.requirePageWithout(t, "Jobs:")
-		e.requirePageWithout(t, "scheduled jobs")
+		e.requirePageWithout(t, "Cannot show")
 	}
 	change(db.DSN, "app")
 	e.awaitLog(t, "targets[0].jobs: want none, or a mapping")

@@ -64,12 +64,19 @@ func TestHolderThatNeverLedMakesNoDatabaseNeedALeader(t *testing.T) {
 		e.awaitMetrics(t, []string{
 			series("led_seconds_total", lost, `[0-9.]*[1-9]`), series("led_seconds_total", stray, "0\n"),
 		})
-		e.awaitBody(t, "/", "<h1>No leader in database "+lost.Name+"</h1>")
+
+		isStrayShown := start < 2 // only while the stranger holds its lock
+		if isStrayShown {
+			e.awaitBody(t, "/", " (and 1 more)</h1>")
+		} else {
+			e.awaitBody(t, "/", "<h1>No leader in database "+lost.Name+"</h1>")
+		}
 		stop()
 		<-e.done
 
 		code, table, problems := command(t, append([]string{"check"}, flags...)...)
-		if code != exitNoLeader || !strings.Contains(table, lost.Name+" ") || strings.Contains(table, stray.Name+" ") {
+		if code != exitNoLeader || !strings.Contains(table, lost.Name+" ") ||
+			strings.Contains(table, stray.Name+" ") != isStrayShown {
 			t.Errorf("start %d: exit code %d\n%s%s", start, code, table, problems)
 		}
 	}

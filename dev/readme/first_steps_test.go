@@ -80,7 +80,7 @@ func TestUsualStepsBeforeDeployingRunAndShowAJob(t *testing.T) {
 		return admin.QueryRow(t.Context(), `SELECT FROM invoices`).Scan() == nil, replica.output.String()
 	})
 
-	execute(grants[1])
+	execute(blocksOf(section(t, "### 2. Create a database role", "### 3. "), "sql")[1])
 	dsn := replace(t, db.DSN, "postgres@", exporter+":change%20me@")
 	shown := shellIn(t, root, withCommands(t, "LEADER_EXPORTER_DSN="+dsn), commands[1])
 	if !strings.Contains(shown, " held ") || !strings.Contains(shown, "invoices") {

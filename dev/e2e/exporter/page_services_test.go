@@ -1,6 +1,7 @@
 package exporter_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -158,7 +159,7 @@ func TestStatusPageOfAPrimaryAndItsStandby(t *testing.T) {
 	first := pgtest.On(t, primary)
 	standby := pgtest.Standby(t, primary, pgserver.Options{})
 	second := &pgtest.DB{Name: first.Name, DSN: standby.DSN(first.Name), Server: standby}
-	startReplica(t, first, "shop-1")
+	_, stopFirst := startReplica(t, first, "shop-1")
 
 	b := openPage(t, `{name: a, dsn: %q, labels: {deployment: shop}}, {name: b, dsn: %q, labels: {deployment: shop}}`,
 		first.DSN, second.DSN)
@@ -168,14 +169,28 @@ func TestStatusPageOfAPrimaryAndItsStandby(t *testing.T) {
 	if err := standby.Promote(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	startReplica(t, second, "shop-2")
+	b.requirePage(t, "beside-a-newer-primary", "shop: leader on an old primary | red shop")
+
+	_, stopSecond := startReplica(t, second, "shop-2")
 	b.requirePage(t, "two-leaders", "shop: 2 leaders | red shop")
 	b.awaitText(t, ".why", "shop-api/shop-1 leads on target a, and shop-api/shop-2 leads on target b")
+
+	stopFirst()
+	b.requirePage(t, "two-primaries", "shop: several primaries | amber shop")
 
 	if err := primary.Stop(pgserver.Immediate); err != nil {
 		t.Fatal(err)
 	}
 	b.requirePage(t, "old-primary-down", "shop: cannot query target a | amber shop | green shop")
+	b.awaitText(t, ".advice", "only as a standby")
+	b.awaitText(t, ".good .holders", "shop-1")
+
+	stopSecond()
+	if err := errors.Join(standby.Stop(pgserver.Immediate), primary.Start(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	startReplica(t, first, "shop-3")
+	b.requirePage(t, "old-primary", "shop: leader on an old primary (and 1 more) | red shop | amber shop")
 }
 
 // The card turns green after each statement that it shows.
@@ -225,6 +240,13 @@ func TestStatusPageSaysWhatToDoAboutASilentHolder(t *testing.T) {
 
 	b := openPage(t, target, db.DSN, "check_interval: 500ms")
 	b.awaitText(t, ".why", "sent its last statement")
+	b.requirePage(t, "frozen", "billing: no leader | red billing")
+	if step := eval[string](t, b, `document.querySelector(".advice").innerText`); strings.Contains(step, "none") {
+		t.Errorf("the step offers to switch off a check that the user has set: %s", step)
+	}
+
+	b.open(t, startExporter(t, "--config.file="+newFile(t,
+		"check_interval: 100ms\ntargets: ["+fmt.Sprintf(target, db.DSN, "")+"]")).url+"/")
 	b.requirePage(t, "silent", "billing: no leader | red billing")
 
 	setting := regexp.MustCompile(`check_interval: \w+`).FindString(eval[string](t, b, `live.innerText`))
@@ -261,7 +283,7 @@ func TestStatusPageSaysHowToCorrectTheExportersFile(t *testing.T) {
 	const target = `{name: a, dsn: %q, labels: {deployment: shop}, locks: [{election: "", %s}]}`
 
 	b := openPage(t, target, db.DSN, "databases: [misspelt]")
-	b.awaitText(t, ".advice", "Correct the name under databases")
+	b.awaitText(t, ".advice", "correct the name under databases")
 
 	_, stop := startReplica(t, db, "shop-1")
 	b = openPage(t, target, db.DSN, "expected_application_names: [other]")

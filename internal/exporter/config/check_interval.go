@@ -12,8 +12,8 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// defaultCheckInterval is that of package leader.
-const defaultCheckInterval = 5 * time.Second
+// DefaultCheckInterval is that of package leader.
+const DefaultCheckInterval = 5 * time.Second
 
 // LongestCheckInterval returns the longest check interval of the locks with this name, in any election. Rules for a
 // shorter one would take a healthy handover for a gap. An empty name means DefaultLock. If path is empty, it reads the
@@ -21,11 +21,11 @@ const defaultCheckInterval = 5 * time.Second
 func LongestCheckInterval(path, name string) (longest time.Duration, err error) {
 	if path == "" {
 		longest, err = checkIntervalFromEnvironment()
-		return cmp.Or(max(0, longest), defaultCheckInterval), err
+		return cmp.Or(max(0, longest), DefaultCheckInterval), err
 	}
 
 	c, err := Load(path)
-	fallback := cmp.Or(c.CheckInterval, defaultCheckInterval)
+	fallback := cmp.Or(c.CheckInterval, DefaultCheckInterval)
 	for _, target := range c.Targets {
 		for _, lock := range target.Locks {
 			if label, _, _ := strings.Cut(lock.Name, "/"); label == cmp.Or(name, DefaultLock) {

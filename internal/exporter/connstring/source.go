@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -114,6 +115,26 @@ func (s Source) Warnings() []string {
 			strings.Join(p.settings, ", "))
 	}
 	return p.warnings
+}
+
+// Directory returns the working directory if the source names a file that it finds only from there. Otherwise, it
+// returns "".
+func (s Source) Directory() string {
+	paths := strings.Fields(strings.Join(s.PasswordCommand.Args, " ")) // one of them can be a line for sh
+	paths = append(paths, s.DSNFile.Path, s.PasswordFile.Path)
+
+	p, _ := s.parse()
+	for _, key := range driverFileKeys() {
+		paths = append(paths, driverFile(p.written, key).Path)
+	}
+
+	for _, path := range paths {
+		if file, err := os.Stat(path); err == nil && !file.IsDir() && !filepath.IsAbs(path) {
+			directory, _ := os.Getwd()
+			return directory
+		}
+	}
+	return ""
 }
 
 func (s Source) parse() (p parsed, err error) {

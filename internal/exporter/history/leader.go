@@ -3,31 +3,70 @@ package history
 import (
 	"slices"
 
+	"github.com/plexsphere/leader-exporter/lockkey"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // HadLeader reports whether a term of the lock has led in the database. It is [lockwatch.LockState.HadLeader] for the
-// time that the Store covers.
-func (s *Store) HadLeader(target, datname, lock string) bool {
+// time that the Store covers. The term must be of the cluster with that system identifier, unless that is 0.
+func (s *Store) HadLeader(target, datname, lock string, cluster int64) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	terms := s.terms.get(lockID{target, datname, lock})
-	return slices.ContainsFunc(terms, func(r *record) bool { return r.common.Value().hasLed })
+	return slices.ContainsFunc(s.terms.get(lockID{target, datname, lock}), func(r *record) bool {
+		c := r.common.Value()
+		return c.hasLed && (cluster == 0 || c.systemIdentifier == cluster)
+	})
+}
+
+// LastLeaders returns the newest term that has led for each lock of the target, in each cluster and with each key.
+func (s *Store) LastLeaders(target string) (last []lockwatch.Term) {
+	type place struct {
+		key     lockkey.Key
+		cluster int64
+	}
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	for _, terms := range s.terms[target] {
+		newest := make(map[place]*record)
+		for _, r := range terms {
+			c := r.common.Value()
+			at := place{c.key, c.systemIdentifier}
+			if c.hasLed && (newest[at] == nil || newest[at].until().before(r.until())) {
+				newest[at] = r
+			}
+		}
+
+		for _, r := range newest {
+			last = append(last, r.entry().Term)
+		}
+	}
+
+	return last
 }
 
 // LedLocks is the set of locks that have had a leader according to a file. Goroutines may share it.
-type LedLocks struct{ locks map[lockID]bool }
+type LedLocks struct{ locks map[lockInCluster]bool }
+
+// lockInCluster has the cluster 0 for a lock in any cluster.
+type lockInCluster struct {
+	lockID
+	cluster int64
+}
 
 // ReadLedLocks returns those locks, and keeps none of the file's terms. If the file is damaged, it returns an error and
 // the locks that it can read.
 func ReadLedLocks(path string) (LedLocks, error) {
-	led := LedLocks{make(map[lockID]bool)}
+	led := LedLocks{make(map[lockInCluster]bool)}
 	return led, scanFile(path, func(e *Entry) error {
 		if e.hasLed() {
-			led.locks[lockID{e.Target, e.Datname, e.Lock}] = true
+			lock := lockID{e.Target, e.Datname, e.Lock}
+			led.locks[lockInCluster{lock, 0}] = true
+			led.locks[lockInCluster{lock, e.Server.SystemIdentifier}] = true
 		}
-		if len(led.locks) > maxFileTerms {
+		if len(led.locks) > 2*maxFileTerms {
 			return errTooManyTerms
 		}
 		return nil
@@ -35,12 +74,9 @@ func ReadLedLocks(path string) (LedLocks, error) {
 }
 
 // HadLeader is [Store.HadLeader].
-func (l LedLocks) HadLeader(target, datname, lock string) bool {
-	return l.locks[lockID{target, datname, lock}]
+func (l LedLocks) HadLeader(target, datname, lock string, cluster int64) bool {
+	return l.locks[lockInCluster{lockID{target, datname, lock}, cluster}]
 }
-
-// IsEmpty reports whether no lock has had a leader.
-func (l LedLocks) IsEmpty() bool { return len(l.locks) == 0 }
 
 // hasLed reports whether the holder has led at any time. An unverified holder counts, as it does in the metrics.
 func (e *Entry) hasLed() bool {

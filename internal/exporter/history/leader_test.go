@@ -2,6 +2,7 @@ package history_test
 
 import (
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
@@ -22,11 +23,12 @@ func wantLeader(t *testing.T, name string, want bool, record func(*history.Store
 	file, err := history.ReadLedLocks(path)
 	must(t, err)
 
-	for source, hadLeader := range map[string]func(target, datname, lock string) bool{
+	for source, hadLeader := range map[string]func(target, datname, lock string, cluster int64) bool{
 		"store": s.HadLeader, "restarted store": restarted.HadLeader, "file": file.HadLeader,
 	} {
-		same(t, name+": "+source, hadLeader("eu", "plexsphere", "background-leader"), want)
-		same(t, name+": another database of the "+source, hadLeader("eu", "other", "background-leader"), false)
+		same(t, name+": "+source, hadLeader("eu", "plexsphere", "background-leader", 0), want)
+		same(t, name+": another cluster of the "+source, hadLeader("eu", "plexsphere", "background-leader", 1), false)
+		same(t, name+": another database of the "+source, hadLeader("eu", "other", "background-leader", 0), false)
 	}
 }
 
@@ -80,6 +82,23 @@ func TestLeaderCountsAfterAStrangerHasTakenItsLock(t *testing.T) {
 		see(s, new(open(0, 1)), "leads", 0, 9)
 		see(s, new(open(10, 2)), "no_replica", 10, 19, ended(0, 10, 1))
 	})
+}
+
+func TestLastLeadersHasTheNewestOneOfEachKey(t *testing.T) {
+	withAnotherKey := ended(10, 20, 2)
+	withAnotherKey.Key = lockkey.Bigint(7)
+	stranger := ended(30, 40, 4)
+	stranger.Holder.ApplicationName = "psql"
+
+	s, _ := openStore(t, "")
+	s.Record("eu", changed(ended(0, 10, 1), withAnotherKey, ended(20, 30, 3), stranger))
+
+	var pids []uint32
+	for _, term := range s.LastLeaders("eu") {
+		pids = append(pids, term.Holder.PID)
+	}
+	slices.Sort(pids)
+	same(t, "the process ids", pids, []uint32{2, 3})
 }
 
 func TestUnverifiedHolderCountsAsALeader(t *testing.T) {

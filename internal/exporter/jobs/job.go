@@ -10,6 +10,7 @@ import (
 
 // List has the jobs of a target, and the reasons why others are unknown. Do not change its content.
 type List struct {
+	Target   string
 	Jobs     []Job     // problems first
 	Now      time.Time // by the server's clock
 	Problems []Problem
@@ -45,7 +46,9 @@ type Job struct {
 	LastAttemptSeconds float64    `json:"last_attempt_seconds,omitempty"`
 	Replica            string     `json:"replica,omitempty"` // of the last attempt
 
-	Shown jobtable.State `json:"-"` // the State for people
+	Shown      jobtable.State `json:"-"` // the State for people
+	IsCutShort bool           `json:"-"` // its last attempt has ended with its leader
+	ReadAt     time.Time      `json:"-"`
 
 	watchedAs string // the lock under which the target watches the job's election in this database, if it does
 }
@@ -58,6 +61,8 @@ type Problem struct {
 	Error   string `json:"error"`
 	Grant   string `json:"grant,omitempty"` // the SQL that shows the jobs
 	Kind    Kind   `json:"-"`
+	// HasTable is true if the last look at the catalog has found tables of jobs in the database.
+	HasTable bool `json:"-"`
 }
 
 // Kind says how much a [Problem] hides.
@@ -77,7 +82,7 @@ func newJob(cfg Config, in Schema, j jobtable.Job, watched []lockwatch.LockState
 		Key: j.Election, Name: j.Name, Spec: j.Spec, Zone: j.Zone, State: j.State, Running: j.IsRunning,
 		Failures: j.Failures, NextDue: j.NextDue, LastSuccess: optional(j.LastSuccess),
 		PausedUntil: optional(j.PausedUntil), LastErrorAt: optional(j.ErrorAt), LastAttemptAt: optional(j.Began),
-		LastAttemptSeconds: j.Took.Seconds(), Replica: j.Replica, Shown: j.Shown(),
+		LastAttemptSeconds: j.Took.Seconds(), Replica: j.Replica, Shown: j.Shown(), IsCutShort: j.IsCutShort,
 	}
 
 	for _, lock := range cfg.Locks {

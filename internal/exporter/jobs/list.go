@@ -22,6 +22,7 @@ func (r *Reader) List() (list List) {
 	r.mu.Unlock()
 
 	s := r.cfg.Snapshot()
+	list.Target = r.cfg.Target
 	note := func(kind Kind, datname, text string) {
 		list.Problems = append(list.Problems, Problem{Target: r.cfg.Target, Datname: datname, Error: text, Kind: kind})
 	}
@@ -47,7 +48,8 @@ func (r *Reader) List() (list List) {
 		case reason == "" || isEmpty:
 			list.add(last)
 		case last.hasTable:
-			note(Unread, datname, reason)
+			list.Problems = append(list.Problems,
+				Problem{Target: r.cfg.Target, Datname: datname, Error: reason, Kind: Unread, HasTable: true})
 		default:
 			note(Vague, datname, reason)
 		}
@@ -97,7 +99,7 @@ func (r *Reader) logChanges() {
 		logger := r.cfg.Logger.With(slog.String("datname", p.Datname), slog.String("schema", p.Schema),
 			slog.String("reason", p.Error))
 		if p.isUnread() {
-			logger.WarnContext(r.ctx, "cannot show the jobs", slog.String("grant", p.Grant))
+			logger.WarnContext(r.ctx, "cannot show the jobs", slog.String("grant", jobtable.ForLog(p.Grant)))
 		} else {
 			logger.WarnContext(r.ctx, "cannot show all about the jobs")
 		}

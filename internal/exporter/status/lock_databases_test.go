@@ -61,27 +61,37 @@ func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 	}
 }
 
-// Only a history can tell an idle session from a leader that froze before the first poll.
-func TestHolderThatDoesNotLeadCountsOnlyIfItMayHaveLed(t *testing.T) {
-	never := func(string, string) bool { return false }
-	before := func(datname, _ string) bool { return datname == "other" }
+// A holder blocks the replicas, and can be all that is left of a leader.
+func TestDatabaseIsShownWhileItsLockIsHeldOrOnceItHasHadALeader(t *testing.T) {
+	held := func(verdict lockwatch.Verdict) lockwatch.LockState {
+		return lockwatch.LockState{Known: true, Verdict: verdict, Terms: 1, Holders: 1}
+	}
+	left := lockwatch.LockState{Known: true, Verdict: lockwatch.VerdictFree, Terms: 1}
 
 	for name, tc := range map[string]struct {
-		verdict lockwatch.Verdict
-		history func(datname, lock string) bool
+		state   lockwatch.LockState
+		ledIn   int64 // the cluster in which the history has a leader
 		isShown bool
 	}{
-		"silent, and never led":      {lockwatch.VerdictSilent, never, false},
-		"silent, after a leader":     {lockwatch.VerdictSilent, before, true},
-		"silent, without a history":  {lockwatch.VerdictSilent, nil, true},
-		"waiting, without a history": {lockwatch.VerdictWaiting, nil, true},
-		"psql, without a history":    {lockwatch.VerdictNoReplica, nil, false},
+		"silent":                       {held(lockwatch.VerdictSilent), 0, true},
+		"psql":                         {held(lockwatch.VerdictNoReplica), 0, true},
+		"between two slow readings":    {lockwatch.LockState{Expired: true, Term: &lockwatch.Term{}}, 0, true},
+		"psql has left":                {left, 0, false},
+		"a leader in this cluster":     {left, 7, true},
+		"a leader only in another one": {left, 8, false},
 	} {
-		target := status.Target{Locks: []lockwatch.Lock{{Name: "leader", Databases: []string{"*"}}}, HadLeader: tc.history}
-		locks := target.LockStates(lockwatch.Snapshot{Locks: []lockwatch.LockState{
-			{Datname: "app", Lock: "leader", Known: true, Leadership: lockwatch.Leadership{Led: 1}},
-			{Datname: "other", Lock: "leader", Known: true, Verdict: tc.verdict, Terms: 1, Holders: 1},
-		}})
+		target := status.Target{
+			Locks:     []lockwatch.Lock{{Name: "leader", Databases: []string{"*"}}},
+			HadLeader: func(_, _ string, cluster int64) bool { return cluster == tc.ledIn },
+		}
+		tc.state.Datname, tc.state.Lock = "other", "leader"
+
+		locks := target.LockStates(lockwatch.Snapshot{
+			Server: lockwatch.Server{SystemIdentifier: 7},
+			Locks: []lockwatch.LockState{
+				{Datname: "app", Lock: "leader", Known: true, Leadership: lockwatch.Leadership{Led: 1}}, tc.state,
+			},
+		})
 		if isShown := len(locks) == 2; isShown != tc.isShown {
 			t.Errorf("%s: %+v, want the other database: %v", name, locks, tc.isShown)
 		}

@@ -38,6 +38,11 @@ func (t Term) hasRecordedGaps() bool { return t.Gaps != nil }
 // LockName returns the name of the term's lock.
 func (t Term) LockName() LockName { return LockName{t.Target, t.Datname, t.Lock} }
 
+// HolderName is [Holder.Name].
+func (t Term) HolderName() string {
+	return Holder{PID: t.PID, ApplicationName: t.ApplicationName}.Name()
+}
+
 // Length returns for how long the holder had the lock. If polls have missed its start or its end, that is a minimum.
 func (t Term) Length() (length time.Duration, isExact bool) {
 	end := t.LastSeen
@@ -87,7 +92,7 @@ func (t Term) Judge() (Kind, []history.Gap) {
 // Periods returns what the term and its gaps add to a [Timeline], newest first. They can have holes.
 func (t Term) Periods() []Period {
 	e := t.entry()
-	holder := Holder{PID: t.PID, ApplicationName: t.ApplicationName}.Name()
+	holder := t.HolderName()
 
 	end := t.LastSeen
 	if t.End != nil && (e.HasRecordedGaps() || !t.EndedUnseen()) {

@@ -12,9 +12,10 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
-// Poll polls each target in the file, and returns the state of all locks. hadLeader is nil if there is no history.
+// Poll polls each target in the file, and returns the state of all locks.
 func Poll(ctx context.Context, cfg Config, file config.Config, hadLeader HadLeader) []status.Lock {
 	all := cfg.targets(file)
+	services := newServices(file)
 	found := make([][]status.Lock, len(all))
 
 	var polling sync.WaitGroup
@@ -23,7 +24,7 @@ func Poll(ctx context.Context, cfg Config, file config.Config, hadLeader HadLead
 			watcher := t.newWatcher(lockwatch.Config{
 				ConnConfig: t.Source.Connector(ctx), Logger: slog.New(slog.DiscardHandler),
 			})
-			found[i] = t.statusTarget(hadLeader).LockStates(pollForVerdict(ctx, watcher))
+			found[i] = t.statusTarget(services, hadLeader).LockStates(pollForVerdict(ctx, watcher))
 		})
 	}
 	polling.Wait()
@@ -58,10 +59,11 @@ func Watch(
 	watching, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
+	services := newServices(file)
 	var polling sync.WaitGroup
 	for _, t := range cfg.targets(file) {
 		onSnapshot := func(s lockwatch.Snapshot) {
-			if err := show(s.At, t.Name, t.statusTarget(hadLeader).LockStates(s)); err != nil {
+			if err := show(s.At, t.Name, t.statusTarget(services, hadLeader).LockStates(s)); err != nil {
 				cancel(err)
 			}
 		}

@@ -39,12 +39,13 @@ type Set struct {
 
 // runningTarget is a target with its watcher.
 type runningTarget struct {
-	target  target
-	watcher *lockwatch.Watcher
-	jobs    *jobs.Reader
-	run     func()
-	stop    context.CancelFunc // ends run
-	done    chan struct{}      // closed when run has ended
+	target    target
+	watcher   *lockwatch.Watcher
+	primaries *status.Primaries // outlasts a change of the target, as its series do
+	jobs      *jobs.Reader
+	run       func()
+	stop      context.CancelFunc // ends run
+	done      chan struct{}      // closed when run has ended
 }
 
 // Start reads the configuration and polls its targets until Close. It returns an error if the configuration is invalid.
@@ -95,8 +96,11 @@ func (s *Set) load(ctx context.Context) error {
 	var added []*runningTarget
 	for _, t := range s.cfg.targets(file) {
 		r := s.running[t.Name]
-		if r == nil || !reflect.DeepEqual(r.target, t) {
-			r = &runningTarget{target: t, done: make(chan struct{})}
+		if old := r; old == nil || !reflect.DeepEqual(old.target, t) {
+			r = &runningTarget{target: t, primaries: new(status.Primaries), done: make(chan struct{})}
+			if old != nil {
+				r.primaries = old.primaries
+			}
 			added = append(added, r)
 		}
 		next[t.Name] = r
@@ -106,13 +110,15 @@ func (s *Set) load(ctx context.Context) error {
 	stop(s.running) // the removed and changed targets
 	s.running = next
 
+	all := newServices(file)
+	pastLeaders := all.pastLeaders(s.history)
 	for _, r := range added {
-		s.resumeWatcher(r)
+		s.resumeWatcher(r, pastLeaders(r.target))
 	}
 
 	s.reloadSucceeded.Set(1)
 	s.reloadedAt.SetToCurrentTime()
-	s.publish()
+	s.publish(all)
 
 	for _, r := range added {
 		s.logger.InfoContext(ctx, "watching",
@@ -151,18 +157,20 @@ func (s *Set) warn(ctx context.Context, file config.Config) {
 
 // resumeWatcher creates the watcher, which continues the open terms of the target. The previous watcher must have
 // stopped, because only then the history has its last terms.
-func (s *Set) resumeWatcher(r *runningTarget) {
+func (s *Set) resumeWatcher(r *runningTarget, pastLeaders []lockwatch.Term) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
 
 	logger := s.logger.With(slog.String("target", r.target.Name))
-	hadLeader := r.target.statusTarget(s.history.HadLeader).HadLeader
+	hadLeader := func(datname, lock string) bool { return s.history.HadLeader(r.target.Name, datname, lock, 0) }
 	r.watcher = r.target.newWatcher(lockwatch.Config{
-		ConnConfig: r.target.Source.PublicConnector(ctx, logger),
-		Resume:     s.history.OpenTerms(r.target.Name),
-		HadLeader:  hadLeader,
+		ConnConfig:  r.target.Source.PublicConnector(ctx, logger),
+		Resume:      s.history.OpenTerms(r.target.Name),
+		HadLeader:   hadLeader,
+		PastLeaders: pastLeaders,
 		OnSnapshot: func(snapshot lockwatch.Snapshot) {
 			s.history.Record(r.target.Name, snapshot)
+			r.primaries.Note(snapshot)
 			if !r.target.Jobs.Off {
 				r.jobs.Note(snapshot)
 			}
@@ -192,15 +200,17 @@ func stop(watchers map[string]*runningTarget) {
 }
 
 // publish updates the results of Targets, Jobs and Collect.
-func (s *Set) publish() {
+func (s *Set) publish(all services) {
 	targets := []status.Target{}
 	var collected []collector.Target
 	var readers []*jobs.Reader
 
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
 		r := s.running[name]
-		t := r.target.statusTarget(s.history.HadLeader)
+		t := r.target.statusTarget(all, s.history.HadLeader)
 		t.Snapshot = r.watcher.Snapshot
+		t.Primaries = r.primaries
+		t.Directory = r.target.Source.Directory()
 		targets = append(targets, t)
 		collected = append(collected, collector.Target{Name: t.Name, Labels: t.Labels, Source: r.watcher})
 		if !r.target.Jobs.Off {

@@ -2,6 +2,7 @@ package targets
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -251,4 +252,50 @@ func TestWatcherFollowsAChangedDatabaseInTheDSNFile(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The alert for a database needs leader_lock_led_seconds_total above zero, which is LockState.HadLeader.
+func TestLostLeaderIsStillMissedAfterARestart(t *testing.T) {
+	lost, blocked := pgtest.Database(t), pgtest.Database(t)
+	leader := hold(t, lost)
+	psql := hold(t, &pgtest.DB{DSN: blocked.DSN + "&application_name=psql"})
+	target := func(name, deployment string) string {
+		return fmt.Sprintf("{name: %s, dsn: '%s', labels: {deployment: %s}, locks: [{election: '', databases: [%s, %s]}]},",
+			name, lost.DSN, deployment, lost.Name, blocked.Name)
+	}
+
+	// await waits until each target sees that many holders, and returns where they have had a leader.
+	await := func(s *Set, holders int) (led []string) {
+		t.Helper()
+		for _, target := range s.Targets() {
+			pgtest.Eventually(t, patience, "the holders are known", func() (bool, string) {
+				locks := target.Snapshot().Locks
+				isOther := func(l lockwatch.LockState) bool { return !l.Known || l.Holders != holders }
+				return len(locks) == 2 && !slices.ContainsFunc(locks, isOther), fmt.Sprint(locks)
+			})
+			for _, state := range target.Snapshot().Locks {
+				if state.HadLeader() {
+					led = append(led, target.Name+" "+state.Datname)
+				}
+			}
+		}
+		return led
+	}
+
+	path := filepath.Join(t.TempDir(), "history")
+	s, _ := newTestSet(t, path, "targets: ["+target("b", "shop")+"]", func() {})
+	await(s, 1)
+	if err := errors.Join(leader.Close(t.Context()), psql.Close(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	await(s, 0)
+	s.Close()
+	if err := s.history.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	s, _ = newTestSet(t, path, "targets: ["+target("a", "shop")+target("b", "shop")+target("c", "mail")+"]", func() {})
+	if got, want := await(s, 0), []string{"a " + lost.Name, "b " + lost.Name}; !slices.Equal(got, want) {
+		t.Errorf("these have had a leader: %q, want %q", got, want)
+	}
 }

@@ -61,7 +61,7 @@ func TestPageJudgesServices(t *testing.T) {
 		},
 		"a standby beside a primary that is down": {
 			[]seen{{"shop", 1, 2, "standby"}, {"shop", 0, 0, "new"}},
-			"shop: unknown who leads", "unsure: Unknown who leads", "check that this server is up",
+			"shop: unknown who leads", "unsure: Unknown who leads", "do not start it before",
 		},
 		"a standby alone": {
 			[]seen{{"shop", 1, 2, "standby"}}, "shop: unknown who leads", "unsure: Unknown who leads", "do not promote",
@@ -78,6 +78,12 @@ func TestPageJudgesServices(t *testing.T) {
 			[]seen{leader, {"shop", 1, 2, "y"}},
 			"shop: 2 leaders", "bad: 2 leaders", "x leads on target a, and y leads on target b",
 		},
+		"the same name on both": {
+			[]seen{leader, {"shop", 1, 2, "x"}}, "shop: 2 leaders", "bad: 2 leaders", "",
+		},
+		"psql on the other primary": {
+			[]seen{leader, {"shop", 1, 2, "psql"}}, "shop: several primaries", "unsure: x leads", "There, psql holds",
+		},
 		"the same as two deployments": {
 			[]seen{leader, {"staging", 1, 2, "y"}}, healthy, "good: x leads | good: y leads", "",
 		},
@@ -85,7 +91,8 @@ func TestPageJudgesServices(t *testing.T) {
 		"no identifiers":   {[]seen{{"shop", 0, 1, "x"}, {"shop", 0, 2, "y"}}, healthy, "good: x leads | good: y leads", ""},
 		"one server twice": {[]seen{leader, leader}, "x leads", "good: x leads", ""},
 		"an old primary without a leader": {
-			[]seen{{"shop", 1, 2, "free"}, leader}, "x leads", "good: x leads", "Target a is another primary",
+			[]seen{{"shop", 1, 2, "free"}, leader},
+			"shop: several primaries", "unsure: x leads", "Target a is another primary",
 		},
 		"a copy on another cluster": {
 			[]seen{{"shop", 2, 2, "free"}, leader},

@@ -12,9 +12,7 @@
 //
 // # The status page
 //
-// The page judges services, as the alerts do. A view is a lock as one target sees it, and a card joins the views of one
-// election of a service. Each card gets its past from a status.Timeline, then its jobs, its headline and its advice.
-// docs/exporter.md says what the colours mean.
+// Package health judges the services. This package lays out its report, limits its size, and draws the timelines.
 //
 // # Invariants
 //

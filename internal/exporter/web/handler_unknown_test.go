@@ -126,7 +126,8 @@ func TestPreparedTransactionHasAWayOut(t *testing.T) {
 	if !strings.Contains(lock.Why(), "run ROLLBACK PREPARED 'it''s' or COMMIT PREPARED 'it''s' in database db,") {
 		t.Errorf("no way out in %q", lock.Why())
 	}
-	if !strings.Contains(page, "in database db as the role app: ROLLBACK PREPARED 'it''s';") {
+	if !strings.Contains(page, "ROLLBACK PREPARED 'it''s'; Run it in database db on the server of target one, "+
+		"as the role app") {
 		t.Errorf("no way out in\n%s", page)
 	}
 	if strings.Contains(strings.ToLower(r.get("/").Body.String()), "backend 0") || strings.Contains(page, "not visible") {

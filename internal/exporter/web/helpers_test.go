@@ -57,7 +57,7 @@ func newRig(t testing.TB, targets ...string) *rig {
 		r.targets = append(r.targets, status.Target{
 			Name: name, Labels: map[string]string{"deployment": name}, Snapshot: r.sources[name].Snapshot,
 			Locks:     []lockwatch.Lock{{Name: lockName, Key: lockkey.BackgroundLeader()}},
-			HadLeader: func(datname, lock string) bool { return store.HadLeader(name, datname, lock) },
+			HadLeader: func(datname, lock string, _ int64) bool { return store.HadLeader(name, datname, lock, 0) },
 		})
 	}
 	r.handler = web.New(web.Config{

@@ -6,61 +6,35 @@ import (
 	"strings"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/exporter/health"
 	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
 	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
 )
 
-// jobTable has the jobs of one election in one database.
+// A table has up to maxTableJobs rows. All tables share maxPageJobs, but each gets at least minTableJobs.
+const (
+	minTableJobs = 3
+	maxTableJobs = 50
+	maxPageJobs  = 500
+)
+
+// jobTable is a [health.JobTable], cut to the size of the page.
 type jobTable struct {
-	Jobs   []jobs.Job // problems first
-	Now    time.Time  // by the server's clock
-	Advice advice     // only for an election without a card
-
-	rows         int
-	hasOneLeader bool
+	*health.JobTable
+	rows int
 }
 
-// Trouble says how many jobs have problems, or else how many are late. It is empty if none is, also for a nil table.
-func (t *jobTable) Trouble() string {
-	if t == nil {
-		return ""
-	}
-
-	problems := t.count(jobtable.State.IsProblem)
-	late := t.count(func(s jobtable.State) bool { return s == jobtable.Late })
-	switch {
-	case problems == 1:
-		return "1 job has a problem"
-	case problems > 1:
-		return fmt.Sprint(problems, " jobs have problems")
-	case late == 1:
-		return "1 job is late"
-	case late > 1:
-		return fmt.Sprint(late, " jobs are late")
-	default:
-		return ""
-	}
+func newJobTable(table *health.JobTable, report *health.Report) *jobTable {
+	return &jobTable{table, max(minTableJobs, min(maxTableJobs, maxPageJobs/report.JobTables))}
 }
-
-func (t *jobTable) count(isCounted func(jobtable.State) bool) (n int) {
-	for i := range t.Jobs {
-		if isCounted(t.Jobs[i].Shown) {
-			n++
-		}
-	}
-	return n
-}
-
-// tone is that of the most urgent job.
-func (t *jobTable) tone() tone { return t.Tone(t.Jobs[0]) }
 
 // Class returns the class that a card gets for these jobs. It is empty unless they are in trouble.
 func (t *jobTable) Class() string {
 	switch {
 	case t.Trouble() == "":
 		return ""
-	case t.tone() == toneBad:
+	case t.Worst() == health.Bad:
 		return "troubled"
 	default:
 		return "late"
@@ -99,25 +73,9 @@ func (t *jobTable) Counts() string {
 // Relative says how far a time is from now, such as "in 3 hours".
 func (t *jobTable) Relative(at time.Time) string {
 	if at.After(t.Now) {
-		return "in " + age(at, t.Now)
+		return "in " + status.Duration(at.Sub(t.Now).Seconds())
 	}
-	return age(t.Now, at) + " ago"
-}
-
-// Tone returns the colour of a job's state. Only a replica knows how long a run may take, so a long one is not green.
-// It counts from the due time, because each rollout begins a run that hangs anew. Without a leader, no job is
-// green, even if it is not due yet.
-func (t *jobTable) Tone(j jobs.Job) tone {
-	switch {
-	case j.State.IsProblem():
-		return toneBad
-	case j.Shown == jobtable.Late, j.State == jobtable.Paused, j.Running && t.Now.Sub(j.NextDue) > jobtable.OverdueAfter:
-		return toneUnsure
-	case !t.hasOneLeader:
-		return toneNeutral
-	default:
-		return toneGood
-	}
+	return status.Duration(t.Now.Sub(at).Seconds()) + " ago"
 }
 
 // took formats the length of an attempt.

@@ -1,8 +1,10 @@
 package web_test
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/web"
+	"github.com/plexsphere/leader-exporter/internal/runbooks"
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
@@ -162,6 +165,44 @@ func TestTableOfHoldersSaysThatItIsCut(t *testing.T) {
 	for path, want := range map[string]bool{"/": true, "/?range=1h": false} {
 		if page := pageText(r.get(path)); strings.Contains(page, "These are only the newest 10.") != want {
 			t.Errorf("%s: want the note that the table is cut: %v\n%s", path, want, page)
+		}
+	}
+}
+
+func TestPageKeepsWhoMayFrameIt(t *testing.T) {
+	const policy = "Content-Security-Policy"
+
+	for configured, want := range map[[2]string]string{
+		{policy, "default-src 'none'; frame-ancestors https://grafana.example"}: "frame-ancestors https://grafana.example",
+		{policy, "default-src 'self'"}:                                          "frame-ancestors 'none'",
+		{"X-Frame-Options", "sameorigin"}:                                       "form-action 'none'",
+	} {
+		recorder := httptest.NewRecorder()
+		recorder.Header().Set(configured[0], configured[1]) // as the exporter toolkit does
+		newRig(t).handler.ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/", nil))
+
+		if got := recorder.Header().Get(policy); !strings.HasSuffix(got, "; "+want) || !strings.Contains(got, "sha256-") {
+			t.Errorf("%v: the policy is %q", configured, got)
+		}
+	}
+}
+
+func TestAddressesOfThePagesFilesChangeWithTheirContent(t *testing.T) {
+	r := newRig(t)
+	hash := sha256.Sum256([]byte(r.get("/static/status.css").Body.String() + r.get("/static/status.js").Body.String()))
+
+	if body := r.get("/").Body.String(); strings.Count(body, fmt.Sprintf("?v=%x", hash[:6])) != 2 {
+		t.Errorf("want the hash %x in both addresses:\n%s", hash, body)
+	}
+}
+
+func TestStepLinksItsRunbookAndANamelessHolderHasItsPID(t *testing.T) {
+	r := newRig(t, "one")
+	r.poll(t, "one", free(termOf("", 100, 50)))
+
+	for _, want := range []string{`href="` + runbooks.BaseURL + `/BackgroundLeaderMissing.md"`, "<bdi>backend 7</bdi>"} {
+		if body := r.get("/").Body.String(); !strings.Contains(body, want) {
+			t.Errorf("the page lacks %s:\n%s", want, body)
 		}
 	}
 }

@@ -37,10 +37,10 @@ type listedGap struct {
 func newGapList(p *past, cards int) (list gapList) {
 	var gaps, unknown []listedGap
 	var newer status.Kind
-	for period := range p.timeline.Periods() {
-		listed := listedGap{period, !period.To.Before(p.now)}
+	for period := range p.Timeline.Periods() {
+		listed := listedGap{period, !period.To.Before(p.Now)}
 		switch {
-		case period.Within(p.Total.From, p.now).Length() <= 0:
+		case period.Within(p.Total.From, p.Now).Length() <= 0:
 		case period.Kind == status.Gap:
 			gaps = append(gaps, listed)
 		case period.IsUnrecorded() && (period.Length() >= minListedUnknown || newer == status.Gap):

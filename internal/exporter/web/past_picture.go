@@ -34,8 +34,8 @@ type bar struct {
 
 func newPicture(p *past) picture {
 	pic := picture{from: p.Total.From, to: p.Total.To}
-	pic.drawBars(&p.timeline)
-	pic.drawTicks(&p.timeline)
+	pic.drawBars(&p.Timeline)
+	pic.drawTicks(&p.Timeline)
 
 	if len(p.Terms) > 1 && p.Terms[0].Start.After(pic.from) {
 		pic.mark(status.Period{From: p.Terms[0].Start, To: p.Terms[0].Start, Kind: status.Handover})

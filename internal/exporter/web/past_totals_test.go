@@ -98,6 +98,7 @@ func (sums totals) onThePage() string {
 		text = strings.Replace(text, "none", status.ExactDuration(sums.leaderless), 1)
 	}
 	if sums.unknown > 0 {
+		text = strings.Replace(text, "none", "none seen", 1)
 		text += " Unknown time: " + status.ExactDuration(sums.unknown) + "."
 	}
 	return text

@@ -1,4 +1,4 @@
-package web
+package health
 
 import (
 	"fmt"
@@ -9,28 +9,28 @@ import (
 const namedServices = 3
 
 // summary returns the heading and the title of the page. The cards must be in their order.
-func (p *page) summary() string {
-	troubles := p.troubles()
+func (r *Report) summary() string {
+	troubles := r.troubles()
 	switch {
 	case len(troubles) > namedServices:
 		return fmt.Sprintf("%s; and %d more", strings.Join(troubles[:namedServices], "; "), len(troubles)-namedServices)
 	case len(troubles) > 0:
 		return strings.Join(troubles, "; ")
-	case len(p.Cards) == 0:
+	case len(r.Cards) == 0:
 		return "No locks are watched"
-	case len(p.Cards) == 1:
-		return p.Cards[0].Headline.Who
+	case len(r.Cards) == 1:
+		return r.Cards[0].Headline.Who
 	default:
 		return "Each election has a leader"
 	}
 }
 
 // troubles returns a line for each service that is in trouble, the most urgent first.
-func (p *page) troubles() (lines []string) {
+func (r *Report) troubles() (lines []string) {
 	var order []service
-	all := make(map[service][]*card)
-	troubled := make(map[service][]*card)
-	for _, c := range p.Cards {
+	all := make(map[service][]*Card)
+	troubled := make(map[service][]*Card)
+	for _, c := range r.Cards {
 		s := c.service()
 		all[s] = append(all[s], c)
 		if c.trouble() == "" {
@@ -53,7 +53,7 @@ func (p *page) troubles() (lines []string) {
 		switch {
 		case s.deployment != "":
 			line = s.deployment + ": " + line
-		case len(all) > 1 || len(p.OtherJobs) > 0:
+		case len(all) > 1 || len(r.OtherJobs) > 0:
 			line = "Target " + s.target + ": " + line
 		default:
 			line = sentence(line)
@@ -61,7 +61,7 @@ func (p *page) troubles() (lines []string) {
 		lines = append(lines, line)
 	}
 
-	for _, table := range p.OtherJobs {
+	for _, table := range r.OtherJobs {
 		if trouble := table.Trouble(); trouble != "" {
 			lines = append(lines, "Another election in database "+table.Jobs[0].Datname+": "+trouble)
 		}
@@ -71,7 +71,7 @@ func (p *page) troubles() (lines []string) {
 }
 
 // trouble says in a few words what is wrong. It is empty if nothing is.
-func (c *card) trouble() string {
+func (c *Card) trouble() string {
 	lock := c.Headline.trouble
 	jobs := c.JobsTrouble()
 	if lock != "" && jobs != "" {
@@ -81,7 +81,7 @@ func (c *card) trouble() string {
 }
 
 // among returns what tells the card from the others of its service.
-func (c *card) among(cards []*card) string {
+func (c *Card) among(cards []*Card) string {
 	var database, lock string
 	for _, other := range cards {
 		if c.Datname != "" && other.Datname != "" && other.Datname != c.Datname {

@@ -1,0 +1,115 @@
+package health_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/exporter/health"
+	"github.com/plexsphere/leader-exporter/internal/exporter/jobs"
+	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/lockkey"
+)
+
+// reading returns what the target has just read: one job of the election, in that state.
+func reading(target string, state jobtable.State) jobs.List {
+	job := jobs.Job{
+		Target: target, Datname: "db", Schema: "public", Key: lockkey.BackgroundLeader().String(), Name: "invoices",
+		State: state, Shown: state, NextDue: time.Now().Add(-time.Hour), ReadAt: time.Now(), Replica: "api-1",
+	}
+	return jobs.List{
+		Target: target, Now: time.Now(), Jobs: []jobs.Job{job}, Schemas: []jobs.Schema{{Datname: "db", Name: "public"}},
+	}
+}
+
+func TestStepNamesTheJobThatRanWhenTheLeaderStopped(t *testing.T) {
+	inWorld(t, "a", func(w *world, s ...*server) {
+		s[0].state.HeldElsewhere = []string{"other"}
+		w.run(5, free)
+		w.Jobs = []jobs.List{reading("a", jobtable.Overdue)}
+		w.want("a", health.Bad, "Check that the replicas run", "!invoices", "!right database", "!which key")
+
+		w.Jobs[0].Jobs[0].IsCutShort = true
+		w.want("a", health.Bad, "The job invoices was running when api-1 stopped", "leader-exporter jobs --datname=db")
+		w.Jobs[0].Jobs[0].State = jobtable.Paused
+		w.want("a", health.Bad, "!invoices")
+	})
+}
+
+func TestJobIsBlamedOnlyByAReadingFromAfterItsLeaderCouldRunIt(t *testing.T) {
+	for _, outage := range []string{free, "api-2:waiting"} {
+		inWorld(t, "a", func(w *world, _ ...*server) {
+			w.run(100, "api-1")
+			w.run(100, outage)
+			w.run(2, "api-2")
+			w.Jobs = []jobs.List{reading("a", jobtable.Overdue)}
+			w.run(30, "api-2")
+			w.want("a", health.Bad, "Wait 20 seconds", "!invoices")
+
+			w.Jobs = []jobs.List{reading("a", jobtable.Overdue)}
+			w.want("a", health.Bad, "why the job invoices does not start")
+		})
+	}
+}
+
+func TestLeaderWhoseJobsCannotBeReadIsNotGreen(t *testing.T) {
+	const grant = "GRANT SELECT ON public.plexsphere_schedule TO exporter"
+
+	inWorld(t, "a", func(w *world, s ...*server) {
+		w.run(5, "api-1")
+		w.Jobs = []jobs.List{{Target: "a", Problems: []jobs.Problem{
+			{Target: "a", Datname: "db", Schema: "billing", Kind: jobs.Unread, Grant: grant},
+		}}}
+		problem := &w.Jobs[0].Problems[0]
+		w.want("a", health.Good)
+
+		problem.HasTable = true
+		w.want("a", health.Unsure, grant+";", "!jobs: none")
+		w.ConfigFile = "/etc/exporter.yml"
+		w.want("a", health.Unsure, grant+";", `If it has none, set "jobs: none"`)
+		s[0].target.HasJobsKey = true
+		w.want("a", health.Unsure, "!jobs: none")
+
+		s[0].target.HasJobsKey, problem.Grant = false, ""
+		w.want("a", health.Unsure, "If a migration has locked", "!jobs: none")
+
+		w.Jobs[0].Jobs = reading("a", jobtable.OK).Jobs // its own are in another schema
+		w.want("a", health.Good)
+
+		w.Jobs[0].Jobs, s[0].ownCode = nil, true
+		w.run(5, "api-1")
+		w.want("a", health.Good)
+	})
+}
+
+func TestJobsAreNotSwitchedOffForSeveralDatabases(t *testing.T) {
+	inWorld(t, "a b", func(w *world, s ...*server) {
+		s[1].Server = s[0].Server
+		s[0].target.Locks[0].Databases = []string{"db", "other"}
+		w.run(5, "api-1", "api-1")
+		w.ConfigFile = "/etc/exporter.yml"
+		w.Jobs = []jobs.List{{Target: "a", Problems: []jobs.Problem{
+			{Target: "a", Datname: "db", Schema: "public", Kind: jobs.Unread, Grant: "GRANT", HasTable: true},
+		}}}
+
+		if c := w.report().Cards[0]; c.Advice.Text != "Let the exporter read the jobs" {
+			t.Errorf("the step for %s is %q", c.Datname, c.Advice.Text)
+		}
+
+		// Another target has read these tables, and found no job of the election.
+		w.Jobs = append(w.Jobs, jobs.List{Target: "b", Schemas: reading("b", jobtable.OK).Schemas})
+		if c := w.report().Cards[1]; c.Datname != "db" || c.Tone() != health.Good {
+			t.Errorf("the card of %s has the tone %d", c.Datname, c.Tone())
+		}
+	})
+}
+
+func TestJobsOfTwoPrimariesAreShownOnce(t *testing.T) {
+	inWorld(t, "a b", func(w *world, _ ...*server) {
+		w.run(5, free, "api-1")
+		w.Jobs = []jobs.List{reading("a", jobtable.Overdue), reading("b", jobtable.OK)}
+
+		if r := w.report(); len(r.OtherJobs) > 0 || r.Cards[0].Jobs.Jobs[0].Target != "b" {
+			t.Errorf("want only the jobs of the leader's server, got %+v and %+v", r.Cards[0].Jobs, r.OtherJobs)
+		}
+	})
+}
