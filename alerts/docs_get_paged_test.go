@@ -103,6 +103,21 @@ func TestManualShowsTheRouteAndTextsOfTheShippedFiles(t *testing.T) {
 	}
 }
 
+// Most files have routes already. A second key routes is an error, and a later entry would never get the alerts.
+func TestRouteFitsIntoAFileThatHasRoutes(t *testing.T) {
+	t.Parallel()
+	manual.Page(t, "the first entry of `route.routes`")
+
+	const own = "    - {receiver: own, matchers: [severity=critical]}\n  receiver: tickets\n"
+	var config routing
+	decodeText(t, blockOfGetPaged(t, "yaml", "group_by:")+own+"receivers: [{name: pager}, {name: tickets}, {name: own}]",
+		&config)
+	file := saveRouting(t, config)
+
+	requireReceiver(t, file, "pager", "alertname=BackgroundLeaderMissing", "severity=critical")
+	requireReceiver(t, file, "own", "alertname=DiskFull", "severity=critical")
+}
+
 func TestMatcherForOneTeamTakesOnlyItsAlerts(t *testing.T) {
 	t.Parallel()
 	const first = "    - matchers:\n"

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
@@ -98,6 +99,7 @@ func TestPackagedExporterOnDebian(t *testing.T) {
 		}
 	}
 	m.testSandbox(t)
+	m.testOwnUnit(t)
 	m.testMistake(t)
 	m.testLatePassword(t)
 	m.testTakenPort(t)
@@ -127,6 +129,28 @@ func (m machine) testSandbox(t *testing.T) {
 		rm both.yml password`)
 	if out, err := m.try("runuser -u nobody -- cat " + configuration); err == nil {
 		t.Errorf("every user can read the configuration:\n%s", out)
+	}
+}
+
+// The manual's connection string has a %, which has a meaning in a unit file.
+func (m machine) testOwnUnit(t *testing.T) {
+	_, page := manual.Page(t, "In systemd's `Environment=`")
+	advice := regexp.MustCompile("`Environment=`, write `(.+)`\\sas `(.+)`").FindStringSubmatch(page)
+	dsn := regexp.MustCompile(`export LEADER_EXPORTER_DSN='(.*%.*)'`).FindStringSubmatch(page)
+	if advice == nil || dsn == nil {
+		t.Fatalf("the page has the advice %q and the connection string %q", advice, dsn)
+	}
+
+	got := m.run(t, `cat >/run/systemd/system/own.service <<'END'
+[Service]
+Type=oneshot
+Environment=LEADER_EXPORTER_DSN=`+strings.ReplaceAll(dsn[1], advice[1], advice[2])+`
+ExecStart=env
+StandardOutput=file:/run/environment
+END
+		systemctl start own; cat /run/environment`)
+	if !strings.Contains(got, "LEADER_EXPORTER_DSN="+dsn[1]+"\n") {
+		t.Errorf("the service does not get %s:\n%s", dsn[1], got)
 	}
 }
 

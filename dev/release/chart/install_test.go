@@ -35,6 +35,7 @@ func TestOnAPIServer(t *testing.T) {
 		"second install":     c.testSecondInstall,
 		"values file":        c.testValuesFile,
 		"values from Helm":   c.testValuesFromHelm,
+		"corrected Secret":   c.testCorrectedSecret,
 		"readme":             c.testReadme,
 		"route for work":     c.testRouteForWork,
 		"unknown fields":     c.testUnknownFields,

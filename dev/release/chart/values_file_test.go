@@ -44,6 +44,33 @@ func (c cluster) testValuesFile(t *testing.T) {
 	r.requireNoSecondInstall(t, installBlock(t))
 }
 
+// A reader whose server has its own CA notices that only after the installation.
+func (c cluster) testCorrectedSecret(t *testing.T) {
+	_, page := manual.Page(t, "To correct the Secret")
+	code := func(start string) string {
+		return strings.Trim(regexp.MustCompile("`"+start+".*?`").FindString(page), "`")
+	}
+
+	r := c.newReader(t, "corrected-secret")
+	r.mustPaste(t, installBlock(t))
+	writeIn(t, r.home, "ca.crt", "certificate")
+
+	first, _, _ := strings.Cut(installBlock(t), "' &&")
+	r.mustPaste(t, "cd && "+first+code("&sslrootcert")+"' "+code("--from-file")+" "+code("--dry-run"))
+
+	files := map[string]string{}
+	secret := find[*core.Secret](t, decode(t, r.run(t, "kubectl", "get", "secret", "leader-exporter", "--output=yaml")))
+	for key, content := range secret.Data {
+		files[key] = string(content)
+	}
+
+	container := newContainer(t, r.get(t, "deployments,configmaps"), map[string]map[string]string{secret.Name: files})
+	_, path, _ := strings.Cut(files["dsn"], "&sslrootcert=")
+	if got := read(t, container.paths.Replace(path)); got != "certificate" {
+		t.Errorf("the pod's file %s has %q", path, got)
+	}
+}
+
 func (c cluster) testReadme(t *testing.T) {
 	fill := strings.NewReplacer("CHART", "deploy/helm/leader-exporter", "YOUR-IMAGE", ownImage, "YOUR-TAG", "1.10")
 	page := fill.Replace(read(t, chart+"/README.md"))
