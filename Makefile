@@ -172,7 +172,7 @@ bench-go: bin/benchstat ## Run the Go benchmarks; to compare two results, use bi
 
 .PHONY: pictures
 pictures: ## Make the pictures of the status page and the dashboards
-	@dev/tools/setup.sh go postgresql psql chromium promtool npm
+	@dev/tools/setup.sh go postgresql psql chromium promtool node
 	@$(MAKE) --silent $(PLUGIN)/node_modules/.package-lock.json
 	@cd $(PLUGIN) && node screens/pictures.mjs ../docs/images
 	@DASHBOARD_PICTURE=$(CURDIR)/$(PLUGIN)/dashboard.png $(PLUGIN_ENV) $(GO) -C $(PLUGIN) test -vet=off -count=1 \

@@ -19,5 +19,14 @@ export default ts.config(
       '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
     },
-  }
+  },
+  // These files are exempt from checks that are newer than they are.
+  {
+    files: ['src/datasource.ts'],
+    rules: {
+      '@typescript-eslint/no-unnecessary-type-assertion': 'off',
+      '@typescript-eslint/no-unsafe-class-instance-assignment': 'off',
+    },
+  },
+  { files: ['browser/screen/variables.ts'], rules: { '@typescript-eslint/no-unsafe-enum-assignment': 'off' } }
 );

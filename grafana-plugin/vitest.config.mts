@@ -1,7 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({
-  esbuild: { jsx: 'transform' },
   test: {
     environment: 'jsdom',
     setupFiles: ['src/test/setup.ts'],

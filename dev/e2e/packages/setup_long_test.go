@@ -66,6 +66,16 @@ func TestPackagedProgramsAreInstalledOnceAptIsFree(t *testing.T) {
 	m.run(t, "test ! -e /usr/sbin/policy-rc.d")
 }
 
+// Debian's Node.js is too old for the plugin, so the set-up must not install it.
+func TestPackagedNodeIsNotInstalled(t *testing.T) {
+	m := boot(t, strings.TrimSpace(host(t, "realpath", "dev/tools")))
+
+	out, err := m.try("/packages/setup.sh node")
+	if err == nil || !strings.Contains(out, "Node.js 26 or newer is needed") || strings.Contains(out, "installing") {
+		t.Errorf("a machine without Node.js: %v\n%s", err, out)
+	}
+}
+
 func TestPackagedServersDoNotStartAtBoot(t *testing.T) {
 	m := boot(t, strings.TrimSpace(host(t, "realpath", "dev/tools")))
 	m.run(t, localRepository)

@@ -10,7 +10,7 @@ import (
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 )
 
 // kustomize returns the manifests that Kustomize makes of the chart with allObjects.
@@ -127,7 +127,7 @@ func TestNewRevisionGivesValidLabelsAndTheSamePod(t *testing.T) {
 		t.Errorf("the pod restarts:\n%s", diff)
 	}
 	label := after.Labels["helm.sh/chart"]
-	if !strings.HasSuffix(label, "_0123456789ab.1") || len(validation.IsValidLabelValue(label)) > 0 {
+	if !strings.HasSuffix(label, "_0123456789ab.1") || len(content.IsLabelValue(label)) > 0 {
 		t.Errorf("the label helm.sh/chart is %q", label)
 	}
 }

@@ -35,8 +35,8 @@ func (c cluster) job(pod, address string, endpoint monitoring.Endpoint) fields {
 			if config.Replacement != nil {
 				next["replacement"] = *config.Replacement
 			}
-			if config.Regex != "" {
-				next["regex"] = config.Regex
+			if config.Regex != nil {
+				next["regex"] = *config.Regex
 			}
 			converted = append(converted, next)
 		}
