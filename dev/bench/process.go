@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -77,8 +76,8 @@ func statOf(pid int) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	end := bytes.LastIndexByte(text, ')') // the program name can contain spaces and parentheses
-	return append([]string{"", ""}, strings.Fields(string(text[end+1:]))...), nil
+	_, afterName, _ := strings.CutLast(string(text), ")") // the program name can contain spaces and parentheses
+	return append([]string{"", ""}, strings.Fields(afterName)...), nil
 }
 
 // parentOf returns the process ID of the parent.

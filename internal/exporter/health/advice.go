@@ -153,8 +153,8 @@ func forUnverified(c *Card) Advice {
 // sharedName returns the part of the holder's name that all its replicas have. The library adds a "/" and their own.
 func sharedName(c *Card) string {
 	name := deref(c.Holder.ApplicationName)
-	if end := strings.LastIndex(name, "/"); end > 0 && c.usesLibrary() {
-		name = name[:end]
+	if shared, _, _ := strings.CutLast(name, "/"); shared != "" && c.usesLibrary() {
+		name = shared
 	}
 	return strconv.Quote(name)
 }
