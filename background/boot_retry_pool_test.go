@@ -22,7 +22,7 @@ func TestRepeatedBootPassesLeaveRoomForATakeover(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			server := leadertest.NewServer(t)
 			old := newReplica(t, background.Config{Pool: server.Client("old").Pool(t)}).run(t)
-			pass(time.Second)
+			synctest.Sleep(time.Second)
 
 			pool := server.Client("new").Pool(t, func(c *pgxpool.Config) { c.MaxConns = size })
 			r := newReplica(t, background.Config{Pool: pool})
@@ -44,13 +44,13 @@ func TestRepeatedBootPassesLeaveRoomForATakeover(t *testing.T) {
 				}, background.Boot(), background.Probe(), background.Timeout(5*time.Minute))
 			}
 			r.run(t)
-			pass(90 * time.Second)
+			synctest.Sleep(90 * time.Second)
 			if pool.Stat().AcquiredConns() == 0 {
 				t.Errorf("pool of %d: no repeated pass holds a connection", size)
 			}
 
 			_ = old.stop()
-			pass(10 * time.Second)
+			synctest.Sleep(10 * time.Second)
 			if err := r.Ready(t.Context()); !r.IsLeader() || commits.Load() != 8 || err != nil {
 				t.Errorf("pool of %d: leads %v with %d of 8 commits; Ready = %v", size, r.IsLeader(), commits.Load(), err)
 			}
@@ -72,7 +72,7 @@ func startLateBoots(t *testing.T, period time.Duration) *lateBoots {
 	t.Helper()
 	server := leadertest.NewServer(t)
 	r := &lateBoots{leader: newReplica(t, background.Config{Pool: server.Client("old").Pool(t)}).run(t)}
-	pass(time.Second)
+	synctest.Sleep(time.Second)
 
 	pool := server.Client("new").Pool(t, func(c *pgxpool.Config) { c.MaxConns = 4 })
 	r.pool = pool
@@ -108,12 +108,12 @@ func (r *lateBoots) takeOver(t *testing.T) {
 	t.Helper()
 	before := r.late.Load()
 	_ = r.leader.stop()
-	pass(10 * time.Second)
+	synctest.Sleep(10 * time.Second)
 	if commits, late := r.commits.Load(), r.late.Load(); commits != 1 || late < 2 || late != before {
 		t.Errorf("%d commits beside %d late passes, want 1 beside the %d of before, at least 2", commits, late, before)
 	}
 
-	pass(5 * time.Minute)
+	synctest.Sleep(5 * time.Minute)
 	if err := r.Ready(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -123,7 +123,7 @@ func (r *lateBoots) takeOver(t *testing.T) {
 func TestLateRepeatedBootPassesHoldUpNoOtherWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := startLateBoots(t, time.Hour)
-		pass(90 * time.Second)
+		synctest.Sleep(90 * time.Second)
 		r.takeOver(t)
 	})
 }
@@ -133,7 +133,7 @@ func TestLateRepeatedBootPassesHoldUpNoOtherWork(t *testing.T) {
 func TestLateRepeatedBootPassesLeaveAStandbyAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := startLateBoots(t, 2*time.Minute)
-		pass(150 * time.Second)
+		synctest.Sleep(150 * time.Second)
 		if late := r.late.Load(); late < 2 || late > 3 {
 			t.Errorf("%d late passes in a pool of 4, want 2 or 3", late)
 		}
@@ -147,11 +147,11 @@ func TestLateRepeatedBootPassesLeaveAStandbyAConnection(t *testing.T) {
 func TestWorkLeavesAConnectionAfterLateBootPasses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := startLateBoots(t, time.Hour)
-		pass(90 * time.Second)
+		synctest.Sleep(90 * time.Second)
 		r.takeOver(t)
 
 		r.hasLongWork.Store(true)
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		if taken := r.pool.Stat().AcquiredConns(); taken != 3 {
 			t.Errorf("the work holds %d of 4 connections, want 3", taken)
 		}
@@ -173,9 +173,9 @@ func TestStandbyIsReadyAMinuteAfterAnOutageAtItsStart(t *testing.T) {
 			replicas = append(replicas, r.run(t))
 		}
 
-		pass(150 * time.Second)
+		synctest.Sleep(150 * time.Second)
 		server.Start()
-		pass(61 * time.Second)
+		synctest.Sleep(61 * time.Second)
 		for _, r := range replicas {
 			if err := r.Ready(t.Context()); err != nil {
 				t.Error(err)

@@ -30,7 +30,7 @@ func TestBootPassCanUseTheOnlyConnection(t *testing.T) {
 		r.Every("sweep", time.Hour, pool.Ping, background.Boot(), background.Probe())
 
 		r.run(t)
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 
 		if err := r.Ready(t.Context()); err != nil {
 			t.Error(err)
@@ -56,7 +56,7 @@ func TestPassesAfterTheBootPassLeaveRoomInThePool(t *testing.T) {
 		}
 
 		r.run(t)
-		pass(time.Minute)
+		synctest.Sleep(time.Minute)
 
 		if open.Load() != size-1 {
 			t.Errorf("%d open transactions in a pool of %d, want %d; log: %q", open.Load(), size, size-1, r.logs.With(""))
@@ -70,7 +70,7 @@ func TestStopDuringABootPassIsNoFailure(t *testing.T) {
 		r := leading(t)
 		r.Every("sweep", time.Hour, takes(time.Minute), background.Boot())
 		r.run(t)
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 
 		if err := r.stop(); err != nil {
 			t.Error(err)

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -85,12 +84,6 @@ func value(t *testing.T, gatherer prometheus.Gatherer, name string, labels ...st
 		}
 	}
 	return -1
-}
-
-// pass advances the bubble's clock, and waits until all goroutines are idle.
-func pass(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
 }
 
 func nothing(context.Context) error { return nil }

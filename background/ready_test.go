@@ -75,11 +75,11 @@ func TestReadyzLeavesTheErrorsOfWorkToTheLog(t *testing.T) {
 					})
 					r.run(t)
 
-					pass(10 * time.Minute)
+					synctest.Sleep(10 * time.Minute)
 					r.requireUnready(t, tc.want)
 
 					isRepaired.Store(true)
-					pass(10 * time.Minute)
+					synctest.Sleep(10 * time.Minute)
 					if answer := r.readyz(t); answer.Code != http.StatusOK {
 						t.Errorf("after the repair: %d %q", answer.Code, answer.Body)
 					}

@@ -90,11 +90,11 @@ func TestBatchThatHangsShowsAsAPass(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := leading(t)
 			term := r.consumer(t)
-			pass(time.Hour)
+			synctest.Sleep(time.Hour)
 			r.requireNoPass(t)
 
 			go r.batch(term, limit, hangs(t))
-			pass(3 * time.Hour)
+			synctest.Sleep(3 * time.Hour)
 			r.requirePass(t, 3*time.Hour, max(limit, 0))
 			r.requireWarnings(t, 0)
 		})
@@ -109,7 +109,7 @@ func TestBatchesAddNoOtherSeries(t *testing.T) {
 		r.batch(term, 0, nothing)
 		r.batch(term, 0, func(context.Context) error { return errBroken })
 		go r.batch(term, time.Minute, hangs(t))
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 
 		for _, name := range []string{
 			"ticks_total", "due_timestamp_seconds", "consecutive_failures", "last_success_timestamp_seconds",
@@ -146,7 +146,7 @@ func TestParallelBatchesShowTheOldest(t *testing.T) {
 
 		for minute := range 30 {
 			go r.batch(term, 0, takes(5*time.Minute))
-			pass(time.Minute)
+			synctest.Sleep(time.Minute)
 			r.requirePass(t, time.Duration(min(minute+1, 4))*time.Minute, 0)
 		}
 		r.requireWarnings(t, 0)
@@ -159,13 +159,13 @@ func TestOtherBatchesDoNotHideOneThatHangs(t *testing.T) {
 		r := leading(t)
 		term := r.consumer(t)
 		go r.batch(term, 5*time.Hour, takes(4*time.Hour))
-		pass(time.Minute)
+		synctest.Sleep(time.Minute)
 		r.requirePass(t, time.Minute, 5*time.Hour)
 
 		go r.batch(term, 0, hangs(t))
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		go r.batch(term, time.Minute, takes(time.Minute))
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		r.requirePass(t, time.Hour+time.Second, 0)
 	})
 }
@@ -181,15 +181,15 @@ func TestDeadlineOfABatchDoesNotHideTheEndOfItsTerm(t *testing.T) {
 			return hangs(t)(ctx)
 		})
 		r.run(t)
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		r.requirePass(t, time.Hour, 24*time.Hour)
 
 		elector.Lose()
 		elector.Lead()
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		r.requirePass(t, 2*time.Hour, 0)
 
-		pass(2 * time.Hour) // the batch ends, and the function goes on
+		synctest.Sleep(2 * time.Hour) // the batch ends, and the function goes on
 		r.requirePass(t, 3*time.Hour, 0)
 		r.requireWarnings(t, 1)
 	})
@@ -200,15 +200,15 @@ func TestBatchInADrainIsNotLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, background.Config{Pool: leadertest.NewServer(t).Client("a").Pool(t), Drain: time.Hour})
 		go r.batch(r.consumer(t), 30*time.Minute, takes(10*time.Minute))
-		pass(time.Minute)
+		synctest.Sleep(time.Minute)
 
 		var stopping sync.WaitGroup
 		stopping.Go(func() { _ = r.stop() })
-		pass(5 * time.Minute)
+		synctest.Sleep(5 * time.Minute)
 		r.requirePass(t, 6*time.Minute, 30*time.Minute)
 
 		stopping.Wait()
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		r.requireNoPass(t)
 		r.requireWarnings(t, 0)
 	})
@@ -225,7 +225,7 @@ func TestBatchesEndWithTheirFunction(t *testing.T) {
 			once.Do(func() {
 				first <- context.WithoutCancel(ctx)
 				go r.batch(ctx, 0, hangs(t))
-				work = func(context.Context) error { pass(time.Minute); return errBroken }
+				work = func(context.Context) error { synctest.Sleep(time.Minute); return errBroken }
 			})
 			return work(ctx)
 		})
@@ -233,7 +233,7 @@ func TestBatchesEndWithTheirFunction(t *testing.T) {
 		time.Sleep(time.Hour) // the function fails, and is called again
 
 		go r.batch(<-first, 0, hangs(t))
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		r.requireNoPass(t)
 	})
 }
@@ -251,7 +251,7 @@ func TestDoInOtherWorkIsNoBatch(t *testing.T) {
 		r.Every("outbox", time.Hour, work, background.Timeout(time.Hour))
 		r.Everywhere("cache", work)
 		r.run(t)
-		pass(30 * time.Minute)
+		synctest.Sleep(30 * time.Minute)
 
 		r.requirePass(t, 30*time.Minute, time.Hour)
 		if got := value(t, r.registry, "background_loop_running", "cache"); got != -1 {

@@ -21,7 +21,7 @@ func TestRemovedWorkIsOverdueOnlyInTheOldRegistry(t *testing.T) {
 			old := leading(t)
 			old.Every("removed", time.Minute, nothing)
 			old.run(t)
-			pass(time.Minute)
+			synctest.Sleep(time.Minute)
 			_ = old.stop()
 
 			registry := prometheus.NewRegistry()
@@ -36,7 +36,7 @@ func TestRemovedWorkIsOverdueOnlyInTheOldRegistry(t *testing.T) {
 			}
 			next.Every("kept", time.Minute, nothing)
 			(&replica{Runner: next}).run(t)
-			pass(time.Hour)
+			synctest.Sleep(time.Hour)
 
 			due := value(t, registry, "background_loop_due_timestamp_seconds", "removed")
 			if isOverdue := due != -1 && due < float64(time.Now().Unix()); isOverdue != isReused {
@@ -73,7 +73,7 @@ func TestSecondRunnerOfAnElectionIsLogged(t *testing.T) {
 				registry = first.registry
 			}
 			second := newReplicaIn(t, registry, background.Config{Pool: pool, Election: c.second, Key: c.key}).run(t)
-			pass(time.Minute)
+			synctest.Sleep(time.Minute)
 
 			if len(second.logs.With(runsTwice)) != c.want || len(first.logs.With("WARN")) > 0 {
 				t.Errorf("%s: the first logs %q, and the second %q", c.name, first.logs.With(""), second.logs.With(""))
@@ -94,10 +94,10 @@ func TestRunnerThatReplacesAnotherLogsNoWarning(t *testing.T) {
 			go func() { _ = old.Run(ctx) }()
 			synctest.Wait()
 			cancel()
-			pass(wait)
+			synctest.Sleep(wait)
 
 			next := newReplicaIn(t, old.registry, cfg).run(t)
-			pass(time.Minute)
+			synctest.Sleep(time.Minute)
 			if !next.IsLeader() || len(next.logs.With("WARN")) > 0 {
 				t.Errorf("%s: %q", name, next.logs.With(""))
 			}

@@ -22,7 +22,7 @@ func TestDrainNamesItsWork(t *testing.T) {
 		r.WhileLeader("self-paced", long)
 		r.WhileLeader("batch", func(ctx context.Context) error { _, err := r.Do(ctx, long); return err })
 		r.run(t)
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		_ = r.stop()
 		if lines := r.logs.With("limit=20s work=[batch long]"); len(lines) != 2 || !strings.Contains(lines[0], "waits for") {
 			t.Errorf("%q", r.logs.With(""))
@@ -37,7 +37,8 @@ func TestLeaderWithAClosedPoolYieldsForSelfPacedWork(t *testing.T) {
 		r := newReplica(t, background.Config{Pool: pool})
 		r.WhileLeader("consumer", func(ctx context.Context) error { pool.Close(); return pool.Ping(ctx) })
 		r.run(t)
-		if pass(time.Minute); len(r.logs.With("leader yields")) == 0 {
+		synctest.Sleep(time.Minute)
+		if len(r.logs.With("leader yields")) == 0 {
 			t.Errorf("%q", r.logs.With("leader"))
 		}
 	})
@@ -74,7 +75,7 @@ func TestEachStopLogsItsCause(t *testing.T) {
 				t.Errorf("%s: a clean stop logs above INFO: %q", c.name, lines)
 			}
 
-			pass(time.Minute) // until the work has ended
+			synctest.Sleep(time.Minute) // until the work has ended
 		})
 	}
 }

@@ -31,12 +31,13 @@ func TestUnreadDefaultRegistryIsLoggedOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			r.run(t)
-			pass(15*time.Minute - time.Second)
+			synctest.Sleep(15*time.Minute - time.Second)
 			if test.isRead {
 				value(t, registry, "worker_up")
 			}
 			early := r.logs.With("")
-			if pass(24 * time.Hour); len(early) > 0 || len(r.logs.With("Config.Registerer")) != test.warnings {
+			synctest.Sleep(24 * time.Hour)
+			if len(early) > 0 || len(r.logs.With("Config.Registerer")) != test.warnings {
 				t.Errorf("%s: %q", name, r.logs.With(""))
 			}
 		})

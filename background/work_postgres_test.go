@@ -136,7 +136,8 @@ func TestFullPoolIsLoggedOnce(t *testing.T) {
 			})
 		}
 		r.run(t)
-		if pass(time.Minute); len(r.logs.With("max_conns=1")) != 1 {
+		synctest.Sleep(time.Minute)
+		if len(r.logs.With("max_conns=1")) != 1 {
 			t.Errorf("%q", r.logs.With(""))
 		}
 	})

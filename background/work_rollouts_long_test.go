@@ -47,7 +47,7 @@ func TestLongRolloutsNeverMakeWorkOverdue(t *testing.T) {
 				time.Sleep(20 * time.Second)
 				_ = old.stop()
 			}
-			pass(time.Minute)
+			synctest.Sleep(time.Minute)
 			mu.Lock()
 			for period, at := range last {
 				if late := time.Since(at) - period; late > 2*check {

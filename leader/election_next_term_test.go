@@ -60,8 +60,7 @@ func TestReplicaGivesUpALockWhoseTermCouldNotBegin(t *testing.T) {
 		})
 		a := newReplica(t, pool, interval).run(t)
 
-		time.Sleep(3 * delay)
-		synctest.Wait()
+		synctest.Sleep(3 * delay)
 
 		a.requireStandby(t)
 		requireHolder(t, server, "nobody")

@@ -214,8 +214,7 @@ func TestLateAnswerToLockStatementReleasesLock(t *testing.T) {
 				first.stop()
 				<-first.returned
 				host.Delay(interval + time.Second)
-				time.Sleep(interval / 2)
-				synctest.Wait()
+				synctest.Sleep(interval / 2)
 				requireHolder(t, server, "a") // the server has granted the lock, but a does not know yet
 				time.Sleep(interval + 100*time.Millisecond)
 				requireHolder(t, server, "nobody")
@@ -285,8 +284,7 @@ func TestTermEndsWhenServerEndsSession(t *testing.T) {
 		}
 		time.Sleep(interval/2 - time.Millisecond)
 		a.requireStandby(t)
-		time.Sleep(time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(time.Millisecond)
 		a.requireLeader(t)
 	})
 }
@@ -340,8 +338,7 @@ func TestStandbyReconnectsAfterServerRestart(t *testing.T) {
 		<-a.returned
 		server.Stop()
 		server.Start()
-		time.Sleep(interval / 2)
-		synctest.Wait()
+		synctest.Sleep(interval / 2)
 		b.requireLeader(t)
 		if got := b.logs.With("WARN"); len(got) != 0 {
 			t.Errorf("warnings: %q", got)
@@ -378,8 +375,7 @@ func TestReplicaDoesNotLeadIfSessionAlreadyHeldLock(t *testing.T) {
 		if got := r.logs.With("already held lock 1886156915/1"); len(got) != 1 {
 			t.Errorf("warnings: %q", r.logs.With(""))
 		}
-		time.Sleep(interval)
-		synctest.Wait()
+		synctest.Sleep(interval)
 		r.requireLeader(t)
 	})
 }

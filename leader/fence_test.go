@@ -35,8 +35,7 @@ func TestFenceRisesWithEachTerm(t *testing.T) {
 				t.Errorf("fence of the standby = %d, %v", fence, ok)
 			}
 			terminateHolder(t, server)
-			time.Sleep(interval)
-			synctest.Wait()
+			synctest.Sleep(interval)
 		}
 	})
 }
@@ -59,8 +58,7 @@ func TestFenceFromReturnsFenceOfTerm(t *testing.T) {
 			t.Errorf("Do = %v, %v", ran, err)
 		}
 		terminateHolder(t, server)
-		time.Sleep(interval)
-		synctest.Wait()
+		synctest.Sleep(interval)
 		a.requireLeader(t)
 		if got, ok := leader.FenceFrom(ctx); !ok || got != want {
 			t.Errorf("FenceFrom of the ended term = %d, %v; want still %d", got, ok, want)

@@ -33,8 +33,7 @@ func timeUntil(begin time.Time, condition func() bool) time.Duration {
 	const limit = time.Hour
 	synctest.Wait()
 	for !condition() && time.Since(begin) < limit {
-		time.Sleep(time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(time.Millisecond)
 	}
 	return time.Since(begin)
 }

@@ -105,8 +105,7 @@ func TestStandbyChecksEveryIntervalWhileListening(t *testing.T) {
 		if got := leaders(replicas); len(got) != 0 {
 			t.Errorf("%d replicas lead before the next check, want none", len(got))
 		}
-		time.Sleep(interval)
-		synctest.Wait()
+		synctest.Sleep(interval)
 		if got := leaders(replicas); len(got) != 1 {
 			t.Errorf("%d replicas lead an interval later, want 1", len(got))
 		}
@@ -211,8 +210,7 @@ func TestFloodOfNotificationsIsLimited(t *testing.T) {
 		}
 		replicas[0].stop()
 		<-replicas[0].returned
-		time.Sleep(interval / 10)
-		synctest.Wait()
+		synctest.Sleep(interval / 10)
 		replicas[1].requireLeader(t)
 	})
 }

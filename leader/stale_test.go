@@ -110,8 +110,7 @@ func TestStaleTermDoesNotResume(t *testing.T) {
 		if got := a.logs.With("no good check within 3 check intervals (15s)"); len(got) != 1 {
 			t.Errorf("log: %q", a.logs.With(""))
 		}
-		time.Sleep(interval)
-		synctest.Wait()
+		synctest.Sleep(interval)
 		a.requireLeader(t)
 	})
 }

@@ -170,8 +170,7 @@ func TestStopDuringLockStatementReleasesLock(t *testing.T) {
 		}
 		host.Delay(time.Second)
 		a := newReplica(t, pool, interval).run(t)
-		time.Sleep(time.Second) // the first answer says that there is no pooler
-		synctest.Wait()
+		synctest.Sleep(time.Second) // the first answer says that there is no pooler
 		requireHolder(t, server, "a")
 		a.stop()
 		<-a.returned

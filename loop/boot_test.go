@@ -39,11 +39,11 @@ func TestReadyReportsTheBootPass(t *testing.T) {
 					t.Errorf("Boot = %s after %d passes, want %s", got, passes, tc.want)
 				}
 				r.run(t, ticker.Run)
-				pass(every / 2)
+				synctest.Sleep(every / 2)
 				if got := text(ticker.Ready(t.Context())); got != tc.want {
 					t.Errorf("booted, no tick yet: Ready = %s, want %s", got, tc.want)
 				}
-				pass(every / 2)
+				synctest.Sleep(every / 2)
 				if got := text(ticker.Ready(t.Context())); got != "" {
 					t.Errorf("first standby tick: Ready = %s", got)
 				}
@@ -70,7 +70,7 @@ func TestRunRepeatsNoBootPass(t *testing.T) {
 
 		_ = ticker.Boot(t.Context())
 		r.run(t, ticker.Run)
-		pass(59 * time.Minute)
+		synctest.Sleep(59 * time.Minute)
 
 		if err := ticker.Ready(t.Context()); !errors.Is(err, errBroken) || passes != 1 {
 			t.Errorf("Ready = %v after %d passes, want %v after 1", err, passes, errBroken)

@@ -124,7 +124,7 @@ func TestStandbyRunsNoLoops(t *testing.T) {
 		first.run(t, first.supervisor.Run)
 		synctest.Wait()
 		second.run(t, second.supervisor.Run)
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		second.requireReady(t)
 		second.stop()
 		if err := <-second.returned; err != nil || second.calls.Load() != 0 {
@@ -151,7 +151,7 @@ func TestLoopsFollowTheElection(t *testing.T) {
 		replicas := []*replica{newReplica(t, server, "a"), newReplica(t, server, "b")}
 		for _, r := range replicas {
 			r.run(t, r.supervisor.Run)
-			pass(time.Second)
+			synctest.Sleep(time.Second)
 		}
 		const terms, ticks = 3, 5
 		for term := range terms {
@@ -160,7 +160,7 @@ func TestLoopsFollowTheElection(t *testing.T) {
 				t.Fatalf("term %d: nobody leads", term)
 			}
 			before := replicas[i].calls.Load()
-			pass(ticks * 10 * time.Second)
+			synctest.Sleep(ticks * 10 * time.Second)
 			// two tickers, and the self-paced loop once, in the first second of its term
 			if got := replicas[i].calls.Load() - before; got < 2*ticks || got > 2*ticks+1 {
 				t.Errorf("term %d: %d calls on the leader, want %d, and one more", term, got, 2*ticks)
@@ -168,7 +168,7 @@ func TestLoopsFollowTheElection(t *testing.T) {
 			if err := replicas[i].elector.StepDown(t.Context(), 2*checkInterval); err != nil {
 				t.Error(err)
 			}
-			pass(2 * checkInterval)
+			synctest.Sleep(2 * checkInterval)
 		}
 		total := replicas[0].calls.Load() + replicas[1].calls.Load()
 		if least := int32(2*ticks*terms + terms); total < least {
@@ -185,14 +185,14 @@ func TestExhaustedWorkerHandsOverLeadership(t *testing.T) {
 		first.run(t, first.supervisor.Run)
 		synctest.Wait()
 		second.run(t, second.supervisor.Run)
-		pass(time.Minute)
+		synctest.Sleep(time.Minute)
 		if !first.elector.IsLeader() {
 			t.Fatal("the first replica does not lead")
 		}
 		first.breaks.Store(true)
-		pass(5 * time.Second) // one check of breaks, then two restarts with their backoffs
+		synctest.Sleep(5 * time.Second) // one check of breaks, then two restarts with their backoffs
 		for deadline := time.Now().Add(checkInterval); !second.elector.IsLeader() && time.Now().Before(deadline); {
-			pass(time.Millisecond)
+			synctest.Sleep(time.Millisecond)
 		}
 		if first.elector.IsLeader() || !second.elector.IsLeader() {
 			t.Errorf("first leads: %v, second leads: %v", first.elector.IsLeader(), second.elector.IsLeader())
@@ -201,13 +201,13 @@ func TestExhaustedWorkerHandsOverLeadership(t *testing.T) {
 			!strings.Contains(err.Error(), `worker "breaks" has exhausted its budget`) {
 			t.Errorf("Ready = %v", err)
 		}
-		pass(20 * time.Second)
+		synctest.Sleep(20 * time.Second)
 		if second.calls.Load() < 3 {
 			t.Errorf("%d calls on the new leader", second.calls.Load())
 		}
 		second.stop()
 		<-second.returned
-		pass(30 * time.Minute)
+		synctest.Sleep(30 * time.Minute)
 		if first.elector.IsLeader() {
 			t.Error("a replica with an exhausted worker took the lock again during its cooldown")
 		}
@@ -219,7 +219,7 @@ func TestMetricsAreWellFormed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, leadertest.NewServer(t), "a")
 		r.run(t, r.supervisor.Run)
-		pass(time.Minute)
+		synctest.Sleep(time.Minute)
 		job := schedule.Config{
 			Name: "job", Spec: "@daily", Timeout: time.Hour, Pool: &pgxpool.Pool{}, Leader: r.elector, Registerer: r.registry,
 		}

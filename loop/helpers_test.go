@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -128,12 +127,6 @@ func (r *rig) requireTicks(t *testing.T, ok, failed, panicked, lost int) {
 func (r *rig) running(t *testing.T) float64 {
 	t.Helper()
 	return r.family(t, "running").GetMetric()[0].GetGauge().GetValue()
-}
-
-// pass advances the clock and waits until all goroutines are idle.
-func pass(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
 }
 
 // unless returns a pass that fails while fails is set.

@@ -27,28 +27,28 @@ func TestReadyFollowsTheReadinessTable(t *testing.T) {
 		}
 		require("before any election result", nil)
 		fails.Store(true)
-		pass(2 * every)
+		synctest.Sleep(2 * every)
 		require("standby, while another leads", nil)
 
 		r.elector.Lead()
-		pass(every)
+		synctest.Sleep(every)
 		require("leader, last tick failed", errBroken)
-		pass(3 * every)
+		synctest.Sleep(3 * every)
 		require("leader, ticks still fail", errBroken)
 		fails.Store(false)
-		pass(every)
+		synctest.Sleep(every)
 		require("leader, a later tick succeeded", nil)
 
 		fails.Store(true)
-		pass(every)
+		synctest.Sleep(every)
 		r.elector.Lose()
-		pass(every / 2)
+		synctest.Sleep(every / 2)
 		require("demoted, no standby tick yet", errBroken)
-		pass(every / 2)
+		synctest.Sleep(every / 2)
 		require("demoted, first standby tick", nil)
 
 		r.elector.Lead()
-		pass(every)
+		synctest.Sleep(every)
 		require("leader again, tick failed", errBroken)
 		if want := 6; r.ticks(t, "error") != want {
 			t.Errorf("%d failed ticks, want %d", r.ticks(t, "error"), want)
@@ -74,12 +74,12 @@ func TestHangingPassIsLoggedOnce(t *testing.T) {
 					t.Fatal(err)
 				}
 				r.run(t, ticker.Run)
-				pass(interval + after - time.Millisecond)
+				synctest.Sleep(interval + after - time.Millisecond)
 				if lines := r.logs.With("tick"); len(lines) != 0 {
 					t.Errorf("log %q before %v", lines, after)
 				}
-				pass(time.Millisecond)
-				pass(48 * time.Hour)
+				synctest.Sleep(time.Millisecond)
+				synctest.Sleep(48 * time.Hour)
 				want := "WARN background loop tick is still running loop=sweep after=" + after.String()
 				if lines := r.logs.With("tick"); len(lines) != 1 || lines[0] != want {
 					t.Errorf("log %q, want %q", lines, want)

@@ -28,13 +28,13 @@ func TestPassRunsWhenATermBegins(t *testing.T) {
 		}
 		r.elector.Lead()
 		r.run(t, ticker.Run)
-		pass(70 * time.Second)
+		synctest.Sleep(70 * time.Second)
 		r.elector.Lose()
-		pass(20 * time.Second)
+		synctest.Sleep(20 * time.Second)
 		r.elector.Lead()
-		pass(59 * time.Second)
+		synctest.Sleep(59 * time.Second)
 		due := r.family(t, "due_timestamp_seconds").GetMetric()[0].GetGauge().GetValue() - float64(begin.Unix())
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		if want := []float64{0, 60, 90, 150}; !slices.Equal(seconds, want) || due != 90 {
 			t.Errorf("passes at %v, want %v; the failed one was due at %v", seconds, want, due)
 		}
@@ -55,10 +55,11 @@ func TestTermThatBeginsWithATickHasOnePass(t *testing.T) {
 			r.run(t, ticker.Run)
 			time.Sleep(every)
 			r.elector.Lead()
-			pass(time.Second)
+			synctest.Sleep(time.Second)
 			r.requireTicks(t, 0, 1, 0, 0)
 			r.elector.Lose()
-			if pass(0); ticker.Ready(t.Context()) != nil {
+			synctest.Sleep(0)
+			if ticker.Ready(t.Context()) != nil {
 				t.Error("the standby is not ready")
 			}
 		})
@@ -77,7 +78,7 @@ func TestFailuresEndWithTheTerm(t *testing.T) {
 		}
 		requireFailures := func(when string, want float64) {
 			t.Helper()
-			pass(time.Second)
+			synctest.Sleep(time.Second)
 			if got := r.family(t, "consecutive_failures").GetMetric()[0].GetGauge().GetValue(); got != want {
 				t.Errorf("%v failures %s, want %v", got, when, want)
 			}
@@ -106,7 +107,7 @@ func TestSecondRunInOneTermBeginsWithAPass(t *testing.T) {
 
 		for run := 1; run <= 2; run++ {
 			r.run(t, ticker.Run)
-			pass(time.Second)
+			synctest.Sleep(time.Second)
 			r.requireTicks(t, run, 0, 0, 0)
 
 			r.stop()

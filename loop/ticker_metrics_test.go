@@ -61,16 +61,16 @@ func TestFailuresCountUntilTheWorkIsNoLongerDue(t *testing.T) {
 			}
 		}
 		fails.Store(true)
-		pass(2 * every)
+		synctest.Sleep(2 * every)
 		require("after two failures", 2, 2*every)
 		fails.Store(false)
-		pass(every)
+		synctest.Sleep(every)
 		require("after a success", 0, 3*every)
 		fails.Store(true)
-		pass(every)
+		synctest.Sleep(every)
 		require("after another failure", 1, 4*every)
 		r.elector.Lose()
-		pass(every)
+		synctest.Sleep(every)
 		require("on a standby", 0, 4*every)
 	})
 }
@@ -106,10 +106,10 @@ func TestLoopsOfOneNameDoNotHideEachOther(t *testing.T) {
 		stopFailing := run(0, unless(&fails))
 		defer run(time.Hour, hang)()
 		defer run(2*time.Hour, func(context.Context) error { return nil })()
-		pass(3 * every)
+		synctest.Sleep(3 * every)
 		require("one fails", map[string]float64{"consecutive_failures": 3, "due_timestamp_seconds": first, "running": 0})
 		stopFailing()
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		require("one hangs", map[string]float64{
 			"consecutive_failures": 0, "running": 1, "pass_start_timestamp_seconds": first, "timeout_seconds": 3600,
 		})
@@ -130,7 +130,7 @@ func TestWorkIsDueAtTheTickAfterASuccess(t *testing.T) {
 				return nil
 			})
 
-			pass(every + takes)
+			synctest.Sleep(every + takes)
 
 			due := r.family(t, "due_timestamp_seconds").GetMetric()[0].GetGauge().GetValue() - float64(start.Unix())
 			if due != want.Seconds() {

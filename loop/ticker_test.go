@@ -27,9 +27,9 @@ func TestTickerRunsPassesOnlyWhileLeading(t *testing.T) {
 			return nil
 		})
 		for range 3 {
-			pass(2 * every) // a standby
+			synctest.Sleep(2 * every) // a standby
 			r.elector.Lead()
-			pass(5 * every)
+			synctest.Sleep(5 * every)
 			if err := term.Err(); !errors.Is(err, context.Canceled) {
 				t.Errorf("the context of a pass that returned: %v", err)
 			}
@@ -71,11 +71,11 @@ func TestSlowPassDelaysNextTick(t *testing.T) {
 			active--
 			return nil
 		})
-		pass(3 * every)
+		synctest.Sleep(3 * every)
 		if r.running(t) != 1 {
 			t.Error("a pass that hangs does not show in plexsphere_background_loop_running")
 		}
-		pass(4 * every)
+		synctest.Sleep(4 * every)
 		// The tick of minute 3 waits for the pass. The tick of minute 4 is skipped.
 		if want := "[1m0s 2m0s 4m30s 5m0s 6m0s 7m0s]"; fmt.Sprint(at) != want {
 			t.Errorf("passes at %v, want %s", at, want)
@@ -98,7 +98,7 @@ func TestStopCancelsRunningPass(t *testing.T) {
 			time.Sleep(3 * time.Second) // the cleanup takes some time
 			return ctx.Err()
 		})
-		pass(every + time.Second)
+		synctest.Sleep(every + time.Second)
 		start := time.Now()
 		r.stop()
 		if err := <-r.returned; err != nil || time.Since(start) != 3*time.Second || !errors.Is(cause, context.Canceled) {
@@ -126,7 +126,7 @@ func TestPassThatLosesItsTermIsNotAFailure(t *testing.T) {
 				cause = context.Cause(ctx)
 				return result
 			})
-			pass(every + time.Second)
+			synctest.Sleep(every + time.Second)
 			r.elector.Lose()
 			synctest.Wait()
 			if !errors.Is(cause, leader.ErrLeadershipLost) {
@@ -156,10 +156,10 @@ func TestFailedTickLogsWarning(t *testing.T) {
 		if r.family(t, "last_success_timestamp_seconds") != nil {
 			t.Error("a last success before the first tick")
 		}
-		pass(every)
+		synctest.Sleep(every)
 		succeeded := time.Now()
 		fails.Store(true)
-		pass(2 * every)
+		synctest.Sleep(2 * every)
 		got := r.family(t, "last_success_timestamp_seconds").GetMetric()[0].GetGauge().GetValue()
 		if got != float64(succeeded.UnixNano())/1e9 {
 			t.Errorf("last success %v, want %v", got, succeeded)
@@ -194,7 +194,7 @@ func TestPanicIsAFailedTick(t *testing.T) {
 					}
 					return nil
 				})
-				pass(3 * every)
+				synctest.Sleep(3 * every)
 				want := `plexsphere: background loop "sweep": tick panicked: ` + tc.value
 				if err := ticker.Ready(t.Context()); err == nil || err.Error() != want {
 					t.Errorf("Ready = %v, want %s", err, want)
@@ -210,7 +210,7 @@ func TestPanicIsAFailedTick(t *testing.T) {
 					len(r.logs.With("")) != 2 {
 					t.Errorf("log %q, want the WARN line of a failed tick too", r.logs.With(""))
 				}
-				pass(every)
+				synctest.Sleep(every)
 				if err := ticker.Ready(t.Context()); err != nil || n != 4 {
 					t.Errorf("Ready = %v after tick %d", err, n)
 				}
@@ -233,7 +233,7 @@ func TestPanicAfterLostTermIsLogged(t *testing.T) {
 			<-ctx.Done()
 			panic("boom")
 		})
-		pass(2 * every)
+		synctest.Sleep(2 * every)
 		r.elector.Lose()
 		synctest.Wait()
 		if err := ticker.Ready(t.Context()); !errors.Is(err, errBroken) {
@@ -255,7 +255,7 @@ func TestPanicDuringAStopIsAFailedTick(t *testing.T) {
 			<-ctx.Done()
 			panic("boom")
 		})
-		pass(every)
+		synctest.Sleep(every)
 
 		r.stop()
 		<-r.returned
@@ -282,7 +282,7 @@ func TestTickerRejectsConcurrentCalls(t *testing.T) {
 		<-r.returned
 		r.elector.Lead()
 		r.run(t, ticker.Run)
-		pass(every)
+		synctest.Sleep(every)
 		r.requireTicks(t, 1, 0, 0, 0)
 	})
 }
@@ -312,14 +312,14 @@ func TestTimeoutFailsAPassAndItStaysDue(t *testing.T) {
 		}
 		requireDue(1)
 		r.run(t, ticker.Run)
-		pass(every + every/2)
+		synctest.Sleep(every + every/2)
 		requireDue(2)
 		hangs.Store(true)
 		r.elector.Lead()
-		pass(2 * every)
+		synctest.Sleep(2 * every)
 		requireDue(2)
 		hangs.Store(false)
-		pass(every)
+		synctest.Sleep(every)
 		requireDue(5)
 		r.requireTicks(t, 1, 2, 0, 0)
 	})

@@ -41,7 +41,7 @@ func TestPassThatWaitsForAConnectionNamesItsLoop(t *testing.T) {
 		}
 		newRig().run(t, elector.Run)
 		r.run(t, ticker.Run)
-		pass(every + checkInterval)
+		synctest.Sleep(every + checkInterval)
 		if want := `"background work waits for a connection" loop=sweep after=5s`; !strings.Contains(logs.String(), want) {
 			t.Errorf("the log is %q, want %q", logs.String(), want)
 		}

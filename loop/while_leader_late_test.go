@@ -60,23 +60,23 @@ func TestFunctionThatOutlastsItsTermIsReported(t *testing.T) {
 				defer exit()
 				r.elector.Lead()
 				r.whileLeader(t, ignoresItsTerm(process))
-				pass(time.Hour)
+				synctest.Sleep(time.Hour)
 				r.requireNoPass(t)
 
 				endTerm(r)
 				ended := time.Now()
-				pass(time.Minute - time.Second)
+				synctest.Sleep(time.Minute - time.Second)
 				r.requirePassSince(t, ended)
 				r.requireLateWarnings(t, 0)
 
-				pass(time.Second)
+				synctest.Sleep(time.Second)
 				r.requireLateWarnings(t, 1)
 
-				pass(time.Hour)
+				synctest.Sleep(time.Hour)
 				r.requirePassSince(t, ended)
 
 				exit()
-				pass(time.Hour)
+				synctest.Sleep(time.Hour)
 				r.requireNoPass(t)
 				r.requireLateWarnings(t, 1)
 			})
@@ -106,11 +106,11 @@ func TestFunctionThatEndsInTimeIsNotReported(t *testing.T) {
 					_, err := catch.Call(func() error { return w.Run(ctx) })
 					return err
 				})
-				pass(time.Hour)
+				synctest.Sleep(time.Hour)
 				r.requireNoPass(t)
 
 				r.elector.Lose()
-				pass(time.Hour)
+				synctest.Sleep(time.Hour)
 				r.requireNoPass(t)
 				r.requireLateWarnings(t, 0)
 			})
@@ -129,12 +129,12 @@ func TestLateFunctionShowsAmongLoopsOfItsName(t *testing.T) {
 			r.elector.Lead()
 			for _, run := range functions {
 				r.whileLeader(t, run)
-				pass(time.Second)
+				synctest.Sleep(time.Second)
 			}
 
 			r.elector.Lose()
 			ended := time.Now()
-			pass(time.Hour)
+			synctest.Sleep(time.Hour)
 			r.requirePassSince(t, ended)
 		})
 	}
@@ -147,11 +147,11 @@ func TestTickerShowsRatherThanAWhileLeaderOfItsName(t *testing.T) {
 		r.returned = make(chan error, 2)
 		r.elector.Lead()
 		r.whileLeader(t, ignoresItsTerm(t.Context()))
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		r.ticker(t, func(context.Context) error { return nil })
 
 		r.elector.Lose()
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		if r.running(t) != 0 || len(r.logs.With(lateWarning)) != 1 {
 			t.Errorf("running %v, log %q; want 0 and the warning", r.running(t), r.logs.With(""))
 		}

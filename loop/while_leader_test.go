@@ -37,24 +37,24 @@ func TestWhileLeaderRunsOncePerTerm(t *testing.T) {
 				t.Errorf("%s: %d calls, running %v; want %d, %v", moment, calls.Load(), r.running(t), want, running)
 			}
 		}
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		require("standby", 0, 0)
 		r.elector.Lead()
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		require("first term", 1, 1)
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		require("first term, later", 1, 1)
 		r.elector.Lose()
 		r.elector.Lead() // before the call of the first term has ended
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		if !errors.Is(cause, leader.ErrLeadershipLost) {
 			t.Errorf("cause %v", cause)
 		}
 		require("second term, the first call goes on", 1, 1)
-		pass(9 * time.Second)
+		synctest.Sleep(9 * time.Second)
 		require("second term", 2, 1)
 		r.elector.Lose()
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		require("standby again", 2, 0)
 		const want = "INFO background loop cut short by a demotion loop=sweep error=broken"
 		if lines := r.logs.With(""); len(lines) != 2 || lines[0] != want {
@@ -71,7 +71,7 @@ func TestWhileLeaderThatReturnsEarlyWaitsForNextTerm(t *testing.T) {
 		r.whileLeader(t, func(context.Context) error { calls++; return nil })
 		for term := 1; term <= 2; term++ {
 			r.elector.Lead()
-			pass(time.Hour)
+			synctest.Sleep(time.Hour)
 			if calls != term || r.running(t) != 0 {
 				t.Errorf("%d calls in %d terms, running %v", calls, term, r.running(t))
 			}
@@ -79,7 +79,7 @@ func TestWhileLeaderThatReturnsEarlyWaitsForNextTerm(t *testing.T) {
 				t.Errorf("log %q in %d terms", lines, term)
 			}
 			r.elector.Lose()
-			pass(time.Hour)
+			synctest.Sleep(time.Hour)
 		}
 	})
 }
@@ -117,7 +117,7 @@ func TestWhileLeaderReturnsFailures(t *testing.T) {
 			t.Error("still running after a panic")
 		}
 		r.run(t, w.Run)
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		if calls != 3 || r.running(t) != 1 {
 			t.Errorf("%d calls, running %v", calls, r.running(t))
 		}
@@ -154,7 +154,7 @@ func TestWhileLeaderReturnsFailureWhileStopping(t *testing.T) {
 					<-ctx.Done()
 					return tc.end(ctx)
 				})
-				pass(time.Second)
+				synctest.Sleep(time.Second)
 				r.stop()
 				if err := <-r.returned; err == nil && tc.want != "" || err != nil && err.Error() != tc.want {
 					t.Errorf("Run = %v, want %q", err, tc.want)

@@ -113,8 +113,7 @@ func TestBackoff(t *testing.T) {
 			after    time.Duration
 			attempts float64
 		}{{0, 0}, {63 * time.Second, 7}, {10 * time.Minute, 17}} {
-			time.Sleep(step.after)
-			synctest.Wait()
+			synctest.Sleep(step.after)
 			if got := r.metric("ticks_total", "error"); got != step.attempts {
 				t.Errorf("%v attempts, want %v", got, step.attempts)
 			}

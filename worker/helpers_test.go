@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -87,12 +85,6 @@ func (s *supervised) requireMetrics(t *testing.T, name string, up, restarts, pan
 	if err := testutil.GatherAndCompare(filtered, strings.NewReader(want)); err != nil {
 		t.Error(err)
 	}
-}
-
-// pass advances the clock and waits until all goroutines are idle.
-func pass(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
 }
 
 // untilStop is a worker that runs until its context ends.

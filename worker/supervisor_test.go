@@ -90,9 +90,9 @@ func TestFailedWorkerRestartsWithGrowingBackoff(t *testing.T) {
 				healthy := 0
 				s.add(t, "healthy", func(ctx context.Context) error { healthy++; return untilStop(ctx) })
 				s.run(t)
-				pass(2500 * time.Millisecond)
+				synctest.Sleep(2500 * time.Millisecond)
 				s.requireMetrics(t, "failing", 0, 1, min(tc.panics, 2))
-				pass(time.Minute)
+				synctest.Sleep(time.Minute)
 				if want := "[0s 1s 3s 7s 12s 17s 22s]"; fmt.Sprint(starts) != want {
 					t.Errorf("starts at %v, want %v", starts, want)
 				}
@@ -146,12 +146,12 @@ func TestReadyNamesExhaustedWorkers(t *testing.T) {
 		s.add(t, "other", func(context.Context) error { panic(errBroken) })
 		s.add(t, "healthy", untilStop)
 		s.run(t)
-		pass(6 * time.Second)
+		synctest.Sleep(6 * time.Second)
 		if err := s.Ready(t.Context()); err != nil {
 			t.Errorf("Ready = %v before the budget is spent", err)
 		}
 		for range 2 {
-			pass(time.Hour)
+			synctest.Sleep(time.Hour)
 			err := s.Ready(t.Context())
 			const want = `worker "failing" has exhausted its budget of 3 restarts within 1m0s: start 4: broken
 worker "other" has exhausted its budget of 3 restarts within 1m0s: panic: broken`
@@ -191,7 +191,7 @@ func TestRestartsBeforeTheWindowDoNotCount(t *testing.T) {
 		starts := 0
 		s.add(t, "failing", func(context.Context) error { starts++; time.Sleep(20 * time.Second); return errBroken })
 		s.run(t)
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		if err := s.Ready(t.Context()); err != nil || starts < 150 {
 			t.Errorf("Ready = %v after %d starts in an hour", err, starts)
 		}
@@ -283,7 +283,7 @@ func TestContextErrorOfRunningWorkerIsAFailure(t *testing.T) {
 			starts := 0
 			s.add(t, "failing", func(context.Context) error { starts++; return fmt.Errorf("query: %w", cause) })
 			s.run(t)
-			pass(10 * time.Second)
+			synctest.Sleep(10 * time.Second)
 			if starts < 3 {
 				t.Errorf("%d starts after %v", starts, cause)
 			}
@@ -298,7 +298,7 @@ func TestFinishedWorkerIsNotRestarted(t *testing.T) {
 		starts := 0
 		s.add(t, "done", func(context.Context) error { starts++; return nil })
 		s.run(t)
-		pass(time.Hour)
+		synctest.Sleep(time.Hour)
 		if err := s.Ready(t.Context()); err != nil || starts != 1 {
 			t.Errorf("Ready = %v after %d starts", err, starts)
 		}

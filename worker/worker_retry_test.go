@@ -49,15 +49,15 @@ func TestExhaustedWorkerRecoversWhenRetried(t *testing.T) {
 				s.run(t)
 				for outage := int64(1); outage == 1 || outage == 2 && !finishes; outage++ {
 					isDown.Store(true)
-					pass(5 * time.Minute)
+					synctest.Sleep(5 * time.Minute)
 					require("within the budget", 0)
-					pass(time.Minute)
+					synctest.Sleep(time.Minute)
 					for range 900 {
-						pass(time.Second)
+						synctest.Sleep(time.Second)
 						require("during the outage", 1)
 					}
 					isDown.Store(false)
-					pass(2 * time.Minute)
+					synctest.Sleep(2 * time.Minute)
 					require("after the outage", 0)
 					if exhaustions.Load() != outage || len(s.logs.With("worker recovered")) != int(outage) {
 						t.Errorf("%d calls of OnExhausted in %d outages; log: %q", exhaustions.Load(), outage, s.logs.With(""))
@@ -82,12 +82,12 @@ func TestReadyNamesTheLatestFailureOfARetriedWorker(t *testing.T) {
 		})
 		s.run(t)
 
-		pass(time.Second)
+		synctest.Sleep(time.Second)
 		if err := s.Ready(t.Context()); !errors.Is(err, errBroken) {
 			t.Errorf("before the retry: Ready = %v, want %v", err, errBroken)
 		}
 
-		pass(time.Minute)
+		synctest.Sleep(time.Minute)
 		if err := s.Ready(t.Context()); !errors.Is(err, errLater) {
 			t.Errorf("after the retry: Ready = %v, want %v", err, errLater)
 		}
@@ -107,7 +107,7 @@ func TestStopDuringARetryIsNoRecovery(t *testing.T) {
 			return nil
 		})
 		s.run(t)
-		pass(time.Minute + time.Second)
+		synctest.Sleep(time.Minute + time.Second)
 		s.requireMetrics(t, "consumer", 1, 1, 0)
 
 		s.stop()

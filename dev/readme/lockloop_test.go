@@ -116,8 +116,7 @@ func TestWorkOfTheGuideResumesAfterALongOutage(t *testing.T) {
 		})
 		time.Sleep(time.Until(repair) - time.Second)
 		requireMetric(t, exhausted+"1")
-		time.Sleep(time.Second + time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Second + time.Minute)
 		if !isWorking.Load() {
 			t.Error("a minute after the outage, the work has not resumed")
 		}

@@ -158,8 +158,7 @@ func TestStreamsReportOnlyChanges(t *testing.T) {
 		} {
 			exporterAnswers.set(step.locks, step.terms)
 			wait := cmp.Or(step.wait, 3*exporter.PollInterval)
-			time.Sleep(wait)
-			synctest.Wait()
+			synctest.Sleep(wait)
 			if diff := gocmp.Diff(step.events, events); diff != "" {
 				t.Errorf("%s: events (-want +got):\n%s", step.name, diff)
 			}

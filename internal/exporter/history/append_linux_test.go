@@ -96,8 +96,7 @@ func TestTermsAreAppendedIfACopyDoesNotFit(t *testing.T) {
 			appended, _ := history.Read(path)
 			same(t, "terms", all(t, appended, history.Query{}), want)
 
-			time.Sleep(25 * time.Hour)
-			synctest.Wait()
+			synctest.Sleep(25 * time.Hour)
 			same(t, "terms when there is room again", inFile(t, path), want)
 			same(t, "lines", bytes.Count(read(t, path), []byte("\n")), 3)
 		})
@@ -129,8 +128,7 @@ func TestDamagedLineStaysInTheFileUntilItHasACopy(t *testing.T) {
 			same(t, name+": copies", copies(t, path), []string(nil))
 
 			must(t, os.Chmod(filepath.Dir(path), 0o700))
-			time.Sleep(25 * time.Hour)
-			synctest.Wait()
+			synctest.Sleep(25 * time.Hour)
 			same(t, name+": terms afterwards", inFile(t, path), eu(ended(5, 6, 3), ended(1, 2, 1)))
 			same(t, name+": copies afterwards", copies(t, path), []string{typo})
 		})
@@ -148,8 +146,7 @@ func TestSavingIsAsBeforeOnceThereIsRoomAgain(t *testing.T) {
 		grown := open(1, 1)
 		grown.LastSeen = grown.LastSeen.Add(time.Minute)
 		s.Record("eu", seen(grown))
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		same(t, "terms after a minute", inFile(t, path), eu(grown))
 
 		leaveNoRoomForACopy(t, path)

@@ -109,8 +109,7 @@ func TestDamagedOrForeignFileIsNotChanged(t *testing.T) {
 				s.Record("eu", changed(ended(7, 8, 4)))
 				want := eu(append([]lockwatch.Term{ended(7, 8, 4)}, test.readable...)...)
 				same(t, "terms", all(t, s, history.Query{}), want)
-				time.Sleep(2 * time.Minute)
-				synctest.Wait()
+				synctest.Sleep(2 * time.Minute)
 				if got := string(read(t, path)); got != test.content {
 					t.Errorf("the file is now %q", got)
 				}
@@ -123,8 +122,7 @@ func TestDamagedOrForeignFileIsNotChanged(t *testing.T) {
 				if err := os.Rename(path, path+".old"); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(time.Minute)
-				synctest.Wait()
+				synctest.Sleep(time.Minute)
 				same(t, "terms in the new file", inFile(t, path), want)
 				if err := s.Err(); err != nil || len(logs.With("history saved again")) != 1 {
 					t.Errorf("Err: %v, log %q", err, logs.With(""))
@@ -246,8 +244,7 @@ func TestNewExporterTakesOverTheFile(t *testing.T) {
 		if err := before.Close(); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(time.Second) // the new exporter tries again every second
-		synctest.Wait()
+		synctest.Sleep(time.Second) // the new exporter tries again every second
 		second.LastSeen = secondToo.LastSeen
 		want := append(eu(second), history.Entry{Target: "us", Term: ended(50, 60, 3)}, eu(first)[0])
 		same(t, "terms", all(t, after, history.Query{}), want)
@@ -304,8 +301,7 @@ func TestFullDiskLosesNoTerms(t *testing.T) {
 		}
 		s.Record("eu", changed(ended(5, 6, 3)))
 		limit(100) // less than a line
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute)
 		same(t, "terms in the file", inFile(t, path), eu(ended(1, 2, 1)))
 		want := eu(ended(5, 6, 3), ended(3, 4, 2), ended(1, 2, 1))
 		same(t, "terms", all(t, s, history.Query{}), want)
@@ -316,8 +312,7 @@ func TestFullDiskLosesNoTerms(t *testing.T) {
 			t.Errorf("%q takes room on the full disk", left)
 		}
 		lift()
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		same(t, "terms in the file", inFile(t, path), want)
 		if len(logs.With("")) != 2 {
 			t.Errorf("log %q", logs.With(""))

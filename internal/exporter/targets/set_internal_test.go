@@ -244,8 +244,7 @@ func TestWatcherFollowsAChangedDatabaseInTheDSNFile(t *testing.T) {
 		defer s.Close()
 		for _, db := range []*pgtest.DB{wrong, right} {
 			write(dsnFile, db.DSN)
-			time.Sleep(30 * time.Second)
-			synctest.Wait()
+			synctest.Sleep(30 * time.Second)
 			locks := s.Targets()[0].Snapshot().Locks
 			if len(locks) != 1 || locks[0].Datname != db.Name || (locks[0].Holder() != nil) != (db == right) {
 				t.Errorf("%+v, want only the lock in %s", locks, db.Name)
