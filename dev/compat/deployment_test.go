@@ -141,7 +141,7 @@ func (d deployment) checkNothingIsUnlisted(t *testing.T) {
 			offered = append(offered, command)
 			help += run(t, ".", program, command, "--help")
 		}
-		offered = append(offered, matches(`^  (?:-\w,|   ) (--\S+)`, help)...)
+		offered = append(offered, matches(`^  (?:-\w,|   ) (--[\w.-]+)`, help)...)
 	}
 	for _, name := range offered {
 		if !regexp.MustCompile(" " + regexp.QuoteMeta(name) + `[\s=?]`).MatchString(used) {
