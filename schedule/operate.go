@@ -39,7 +39,7 @@ var (
 	ErrNoJob = errors.New("there is no such job")
 
 	// ErrRunning is wrapped by the error of [RunNow], [Skip] and [Remove] if the job is running. Nothing has changed.
-	// They see the run of a job of [New] only in the table of [AttemptsSQL].
+	// They see the run of a job of [New], or a hung one without its transaction, only in the table of [AttemptsSQL].
 	ErrRunning = errors.New("the job is running")
 )
 

@@ -92,11 +92,17 @@ func (j *Job) zoneOf(r row) *time.Location {
 // just before it.
 func (j *Job) isAdded(r row) bool {
 	followsCommand := r.due.Sub(r.attempt.commanded) < time.Minute
-	return j.hasSpec(r) && followsCommand && !j.isInSpec(r.due)
+	return j.hasSpec(r) && followsCommand && !isDueAt(j.calendar, r.due)
 }
 
-func (j *Job) isInSpec(due time.Time) bool {
-	return j.calendar.Next(due.Add(-time.Microsecond)).Equal(due)
+// isExtra reports whether an operator has set the row's due time, with RunNow or with SQL. Without a command, a whole
+// second that the spec lacks stems from former rules of the zone.
+func (j *Job) isExtra(r row) bool {
+	return j.isAdded(r) || r.due.Nanosecond() != 0 && !isDueAt(j.calendarOf(r), r.due)
+}
+
+func isDueAt(c calendar.Calendar, due time.Time) bool {
+	return c.Next(due.Add(-time.Microsecond)).Equal(due)
 }
 
 func later(a, b time.Time) time.Time {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/pass"
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
 // addMetrics publishes the series of a new job.
@@ -99,6 +100,25 @@ func (j *Job) reportRun(term context.Context, began time.Time, outcome pass.Outc
 		outcome = outcome.CutShort()
 	}
 	j.runner.End(term, time.Since(began), outcome, err)
+}
+
+// reportSuccess logs the run for the row's due time, whose next due time has committed.
+func (j *Job) reportSuccess(term context.Context, r row, took time.Duration) {
+	j.runner.Logger.LogAttrs(term, slog.LevelInfo, "background job has run", slog.String("loop", j.config.Name),
+		slog.Time("due", j.dueInZone(r)), slog.Duration("took", took), slog.Bool("extra", j.isExtra(r)))
+}
+
+// reportCommand logs the job's latest command once. The table says neither which one it was nor who gave it. One from
+// before this term is left out, or each new leader would log it again.
+func (j *Job) reportCommand(term context.Context, at time.Time) {
+	termBegan := time.UnixMicro(int64(termctx.From(term).Fence))
+	if !at.After(termBegan) || at.Equal(j.thisTerm.loggedCommand) {
+		return
+	}
+
+	j.thisTerm.loggedCommand = at
+	j.runner.Logger.InfoContext(term, "background job has received a command", slog.String("loop", j.config.Name),
+		slog.Time("at", at.In(j.config.Location)))
 }
 
 // reportNoRepeat warns that the job was planned anew, because its due time was that of its last run.

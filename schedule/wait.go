@@ -37,6 +37,7 @@ func (j *Job) wait(term context.Context, d time.Duration) {
 		viewed = v.began
 
 		if v.isNewerThan(seen) {
+			j.reportCommand(term, v.rows[j.config.Name].commanded)
 			if seen.isOutdatedBy(v.rows[j.config.Name]) {
 				return
 			}

@@ -28,7 +28,7 @@ func (x *transaction) cleanUp(err error) error {
 		return err
 	}
 
-	x.giveBackAndEndSession(pool)
+	x.giveBackAndEndSession()
 
 	// The connection may be lost because the next leader has ended the session.
 	if x.serverRefusesTerm(pool) {
@@ -104,18 +104,18 @@ func (x *transaction) giveBack() {
 }
 
 // giveBackAndEndSession is giveBack, after which it ends the session of the transaction in the background.
-func (x *transaction) giveBackAndEndSession(pool Pool) {
+func (x *transaction) giveBackAndEndSession() {
 	statement := x.term.End(parseIdentity(x.identity, x.pid))
 
 	if !x.lentIsClosed() {
 		x.giveBack()
-		go x.endSession(pool, statement)
+		go x.endSession(statement)
 		return
 	}
 
 	go func() {
 		x.lent.Release(x.term.Grace())
-		x.endSession(pool, statement)
+		x.endSession(statement)
 	}()
 }
 
@@ -125,24 +125,34 @@ func (x *transaction) lentIsClosed() bool {
 }
 
 // endSession sends the statement on another connection. It tries several times, because others may be lost too.
-func (x *transaction) endSession(pool Pool, statement string) {
+func (x *transaction) endSession(statement string) {
 	const attempts = 5
 
 	timeout := x.term.Grace()
 	for range attempts {
-		if err := x.sendOnOtherConnection(pool, statement, timeout); err == nil {
+		// The pool may be full of requests that wait for the locks of this very transaction.
+		if x.sendWithin(timeout, x.sendInPool, statement) || x.sendWithin(timeout, x.term.SendOutsidePool, statement) {
 			return
 		}
 		timeout *= 2
 	}
 }
 
-func (x *transaction) sendOnOtherConnection(pool Pool, statement string, timeout time.Duration) error {
+func (x *transaction) sendWithin(timeout time.Duration, send func(context.Context, string) error, statement string,
+) (isSent bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.ctx), timeout)
 	defer cancel()
+	return send(ctx, statement) == nil
+}
 
-	return pool.AcquireFunc(ctx, func(other *pgxpool.Conn) error {
+func (x *transaction) sendInPool(ctx context.Context, statement string) error {
+	return x.pool().AcquireFunc(ctx, func(other *pgxpool.Conn) error {
 		_, err := safesql.Query(ctx, other.Conn().PgConn(), statement)
+
+		// The socket may be closed without pgx knowing, and the pool would then lend the connection to a request.
+		if err != nil && ctx.Err() != nil {
+			safesql.Close(other.Conn().PgConn())
+		}
 		return err
 	})
 }

@@ -19,6 +19,14 @@ func (x *transaction) keepsConnection() bool {
 	return x.lent != nil || isConnection(x.db)
 }
 
+// pool returns the transaction's pool. A single connection does not tell its pool, so the elector's stands in for that.
+func (x *transaction) pool() Pool {
+	if pool, isPool := x.db.(Pool); isPool {
+		return pool
+	}
+	return x.term.Pool
+}
+
 func isConnection(db Beginner) bool {
 	switch db.(type) {
 	case *pgx.Conn, *pgxpool.Conn:

@@ -106,6 +106,7 @@ func (x *transaction) mark(ctx context.Context) {
 
 	x.isMarked = true
 	x.identity, x.failure = check(ctx, x.term.Mark, onPgx(x.Tx, x.Rollback))
+	x.line.identify(x.identity)
 }
 
 // unmark begins the transaction again without the mark. After an error here, the application's statement fails too.

@@ -75,7 +75,7 @@ func (r Runner) withTimeout(ctx context.Context) (context.Context, context.Cance
 	if r.Timeout <= 0 {
 		return ctx, func() {}
 	}
-	return context.WithTimeout(ctx, r.Timeout)
+	return termctx.WithTimeout(ctx, r.Timeout)
 }
 
 // reportPanic logs the panic with its stack, and returns an error without the stack.

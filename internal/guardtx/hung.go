@@ -1,0 +1,69 @@
+package guardtx
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"runtime"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/plexsphere/leader-exporter/internal/termctx"
+)
+
+// A function that ignores the end of its context would keep the locks of its transaction for as long as it hangs. So
+// another goroutine ends that transaction. It uses only the lifeline and fields that no longer change, because pgx is
+// not safe for concurrent use.
+
+// longestPatience is the deadline that the manual gives a step that must not be cut short.
+const longestPatience = time.Minute
+
+// EndIfHung also ends tx if its function goes on after ctx, which may end before the transaction's own context. Call
+// stop when the function has returned. It does nothing unless tx comes from this package.
+func EndIfHung(ctx context.Context, tx pgx.Tx) (stop func() bool) {
+	x, isGuarded := tx.(*transaction)
+	if !isGuarded {
+		return func() bool { return false }
+	}
+
+	began := time.Now()
+	return context.AfterFunc(ctx, func() {
+		wait := patience(ctx, time.Since(began), x.term.Grace())
+		time.AfterFunc(wait, func() { x.endHung(ctx, wait) })
+	})
+}
+
+// patience returns how long a function may go on after ctx, which has ended when the function had run for that time. It
+// may be finishing a step with a deadline of its own, which the manual wants much shorter than the Timeout.
+func patience(ctx context.Context, ran, grace time.Duration) time.Duration {
+	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return longestPatience
+	}
+
+	// A deadline that the application has set itself has no Timeout.
+	timeout := max(termctx.TimeoutOf(ctx), ran)
+	return max(grace, min(timeout, longestPatience))
+}
+
+// endHung ends the transaction, unless its commit or its rollback has begun.
+func (x *transaction) endHung(ctx context.Context, waited time.Duration) {
+	identity, isCut := x.line.cut(context.Cause(ctx))
+	if !isCut {
+		return
+	}
+
+	// The server does not notice a closed socket during a statement, or after a network fault. Without the mark, nothing
+	// would tell the transaction from a later one.
+	if identity != "" {
+		go x.endSession(x.term.End(parseIdentity(identity, x.pid)))
+	}
+
+	logger := x.term.LoggerFor(ctx)
+	if function := runtime.FuncForPC(x.owner.code); function != nil {
+		logger = logger.With(slog.String("function", function.Name()))
+	}
+	logger.WarnContext(ctx, "background transaction is rolled back, because its function is still running",
+		slog.Any("cause", context.Cause(ctx)), slog.Duration("after", waited.Round(time.Millisecond)),
+		slog.String("hint", "pass the function's context to every query and request, or give the step its own deadline"))
+}
