@@ -125,17 +125,18 @@ func (x *transaction) lentIsClosed() bool {
 }
 
 // endSession sends the statement on another connection. It tries several times, because others may be lost too.
-func (x *transaction) endSession(statement string) {
+func (x *transaction) endSession(statement string) (isSent bool) {
 	const attempts = 5
 
 	timeout := x.term.Grace()
 	for range attempts {
 		// The pool may be full of requests that wait for the locks of this very transaction.
 		if x.sendWithin(timeout, x.sendInPool, statement) || x.sendWithin(timeout, x.term.SendOutsidePool, statement) {
-			return
+			return true
 		}
 		timeout *= 2
 	}
+	return false
 }
 
 func (x *transaction) sendWithin(timeout time.Duration, send func(context.Context, string) error, statement string,

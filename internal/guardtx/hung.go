@@ -48,15 +48,9 @@ func patience(ctx context.Context, ran, grace time.Duration) time.Duration {
 
 // endHung ends the transaction, unless its commit or its rollback has begun.
 func (x *transaction) endHung(ctx context.Context, waited time.Duration) {
-	identity, isCut := x.line.cut(context.Cause(ctx))
+	identity, isCut := x.line.cut(context.Cause(ctx), x.term.Grace())
 	if !isCut {
 		return
-	}
-
-	// The server does not notice a closed socket during a statement, or after a network fault. Without the mark, nothing
-	// would tell the transaction from a later one.
-	if identity != "" {
-		go x.endSession(x.term.End(parseIdentity(identity, x.pid)))
 	}
 
 	logger := x.term.LoggerFor(ctx)
@@ -66,4 +60,16 @@ func (x *transaction) endHung(ctx context.Context, waited time.Duration) {
 	logger.WarnContext(ctx, "background transaction is rolled back, because its function is still running",
 		slog.Any("cause", context.Cause(ctx)), slog.Duration("after", waited.Round(time.Millisecond)),
 		slog.String("hint", "pass the function's context to every query and request, or give the step its own deadline"))
+
+	// Without the mark, nothing would tell the transaction from a later one.
+	if identity == "" {
+		return
+	}
+
+	// After a network fault, the server has noticed neither the cancel request nor the closed socket.
+	pid, start := parseIdentity(identity, x.pid)
+	if !x.endSession(x.term.End(pid, start)) {
+		logger.WarnContext(ctx, "background transaction may still hold its locks", slog.Any("pid", pid),
+			slog.String("hint", "if that session is still in the same transaction, terminate it"))
+	}
 }

@@ -110,6 +110,38 @@ func TestHungTransactionFreesItsRow(t *testing.T) {
 	}
 }
 
+// R45: Requests that wait for the row can take all connections of a pooler. Then no statement reaches the server.
+func TestHungStatementIsCancelledThroughAFullPooler(t *testing.T) {
+	t.Parallel()
+	db, term := lead(t)
+	pooler, err := pgbouncer.Start(t.Context(), pgbouncer.Options{Server: db.Server, PoolSize: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = pooler.Close() })
+
+	logs := &logtest.Lines{}
+	blocked := *termctx.From(term)
+	blocked.Logger = slog.New(logs)
+	blocked.End = func(uint32, int64) string { return "SELECT 1 / 0" }
+	ctx := termctx.With(term, &blocked)
+
+	err = guardtx.Run(ctx, (&pgtest.DB{DSN: pooler.DSN(db.Name)}).Connect(t), pgx.TxOptions{}, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, updateRow); err != nil {
+			return err
+		}
+		expire(ctx, tx)
+		_, err := tx.Exec(ctx, "SELECT pg_sleep(3600)")
+		return err
+	})
+
+	requireMention(t, err, hungCause)
+	await(t, db, rowIsFree)
+	pgtest.Eventually(t, maxWait, "the log says that the session was not ended", func() (bool, string) {
+		return len(logs.With("may still hold its locks")) == 1, fmt.Sprint(logs.With(""))
+	})
+}
+
 // R45: Each kind of statement names the cause. Outside a loop or job, the warning names the function.
 func TestStatementsOfHungTransactionNameTheCause(t *testing.T) {
 	t.Parallel()

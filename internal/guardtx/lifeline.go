@@ -1,10 +1,13 @@
 package guardtx
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net"
 	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/safesql"
 )
@@ -14,17 +17,17 @@ var errHung = errors.New("leader: the transaction was rolled back, because its f
 // lifeline is what a transaction shares with the goroutine that ends it if its function hangs (hung.go). Whichever of
 // release and cut comes first decides. Safe for concurrent use.
 type lifeline struct {
-	mu       sync.Mutex // guards the fields below
-	socket   net.Conn   // It is nil after release or cut. A fake transaction never has one.
-	identity string     // The mark has answered with this.
-	cause    error      // cut sets it.
+	mu       sync.Mutex     // guards the fields below
+	conn     *pgconn.PgConn // It is nil after release or cut. A fake transaction never has one.
+	identity string         // The mark has answered with this.
+	cause    error          // cut sets it.
 }
 
-// hold lets cut close the socket.
-func (l *lifeline) hold(socket net.Conn) {
+// hold lets cut end the connection.
+func (l *lifeline) hold(conn *pgconn.PgConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.socket = socket
+	l.conn = conn
 }
 
 // identify sets what cut returns.
@@ -39,24 +42,38 @@ func (l *lifeline) identify(identity string) {
 func (l *lifeline) release() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.socket = nil
+	l.conn = nil
 	return l.cause
 }
 
-// cut closes the socket, unless it was released. It holds the mutex meanwhile, so that no rollback can give the
-// connection back before it is closed.
-func (l *lifeline) cut(cause error) (identity string, isCut bool) {
+// cut cancels the connection's statement and closes its socket, unless it was released. It holds the mutex meanwhile,
+// so that no rollback can give the connection back before it is closed.
+func (l *lifeline) cut(cause error, grace time.Duration) (identity string, isCut bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if l.socket == nil {
+	if l.conn == nil {
 		return "", false
 	}
 
-	safesql.Abort(l.socket)
-	l.socket = nil
+	cancelStatement(l.conn, grace)
+	safesql.Abort(l.conn.Conn())
+	l.conn = nil
 	l.cause = fmt.Errorf("%w: %w", errHung, cause)
 	return l.identity, true
+}
+
+// cancelStatement must precede the closing of the socket, because a pooler cancels nothing for a client that has left.
+// Unlike a statement, the request passes a pooler whose connections are all in use.
+func cancelStatement(conn *pgconn.PgConn, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+
+	// The pool's DialFunc may ignore the context.
+	go func() {
+		defer cancel()
+		_ = conn.CancelRequest(ctx)
+	}()
+	<-ctx.Done()
 }
 
 // err returns why the line was cut, or nil.
