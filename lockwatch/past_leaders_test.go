@@ -45,7 +45,7 @@ func TestPastLeaderCountsOnlyForItsKeyAndCluster(t *testing.T) {
 	}{
 		"five hours ago":  {5 * time.Hour, func(*lockwatch.Term) {}, true},
 		"seven hours ago": {7 * time.Hour, func(*lockwatch.Term) {}, false},
-		"on a primary that died": {time.Hour, func(t *lockwatch.Term) {
+		"on a primary that died": {5*time.Hour + 30*time.Minute, func(t *lockwatch.Term) { // It began over six hours ago.
 			t.End, t.Server.Started = time.Time{}, t.Start
 		}, true},
 		"another key":      {0, func(t *lockwatch.Term) { t.Key = lockkey.Bigint(7) }, false},

@@ -5,6 +5,7 @@ package exporter_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
@@ -24,11 +25,18 @@ const (
 //
 // No fault ends while it is compared, because an alert resolves later than its card.
 func TestLongStatusPageAgreesWithTheRules(t *testing.T) {
+	var alone sync.WaitGroup
+	defer alone.Wait()
+	alone.Go(func() {
+		t.Run("alone", func(t *testing.T) { tellStories(t, map[string]func(*story){"restart": restartBesideLostLeader}) })
+	})
+
 	tellStories(t, map[string]func(*story){
 		"steady":      steadyLeader,
 		"handover":    lateHandover,
 		"hot-standby": primaryWithHotStandby,
 		"failover":    completedFailover,
+		"drill":       promotionDrill,
 
 		"free-lock":    freeLock,
 		"psql":         psqlHolder,
@@ -37,12 +45,24 @@ func TestLongStatusPageAgreesWithTheRules(t *testing.T) {
 		"server-down":  serverDown,
 		"only-standby": onlyAStandby,
 		"crash-loop":   crashLoop,
-		"old-primary":  returnToOldPrimary,
+		"old-primary":  func(s *story) { returnToOldPrimary(s, false) },
+		"reload":       func(s *story) { returnToOldPrimary(s, true) },
 
 		"one-database":             oneOfTwoDatabases,
 		"one-database-old-down":    func(s *story) { oneDatabaseAfterFailover(s, false) },
 		"one-database-old-standby": func(s *story) { oneDatabaseAfterFailover(s, true) },
+
+		"unlabelled-standby":      unlabelled(primaryWithHotStandby),
+		"unlabelled-one-database": unlabelled(func(s *story) { oneDatabaseAfterFailover(s, true) }),
 	})
+}
+
+// unlabelled tells the story with targets that have no deployment in the exporter's file.
+func unlabelled(plot func(*story)) func(*story) {
+	return func(s *story) {
+		s.isUnnamed = true
+		plot(s)
+	}
 }
 
 func steadyLeader(s *story) {
@@ -92,6 +112,23 @@ func completedFailover(s *story) {
 	s.await(`absent(ALERTS{OURS,severity="critical"})`)
 	s.beHealthy()
 	s.stayHealthy("second")
+}
+
+// The standby is promoted, and becomes a standby again. The leader never stops.
+func promotionDrill(s *story) {
+	p := newServerPair(s.t, "shop")
+	s.startReplica(p.first.DSN("shop"), "first")
+	s.watch("", p.first.DSN("shop"), p.second.DSN("shop"))
+	s.awaitGreen("first")
+
+	must(s.t, p.second.Promote(s.t.Context()))
+	s.await(`leader_lock_timeline{OURS} == 2`)
+	must(s.t, p.second.Stop(pgserver.Fast))
+	restartAsStandby(s.t, p.second)
+	s.await(`leader_lock_database_in_recovery{OURS,target=~".*1"} == 1 and on (target) leader_lock_up == 1`)
+
+	s.beHealthy()
+	s.stayHealthy("first")
 }
 
 func freeLock(s *story) {
@@ -191,7 +228,7 @@ func crashLoop(s *story) {
 }
 
 // The target and the replica list both servers. After a failover, the first one returns as a primary.
-func returnToOldPrimary(s *story) {
+func returnToOldPrimary(s *story, reloads bool) {
 	p := newServerPair(s.t, "shop")
 	both := addressOf(p.first) + "," + addressOf(p.second)
 	s.watchLeader(strings.Replace(p.first.DSN("shop"), addressOf(p.first), both, 1) +
@@ -203,10 +240,29 @@ func returnToOldPrimary(s *story) {
 	must(s.t, p.second.Stop(pgserver.Fast))
 	must(s.t, p.first.Start(s.t.Context()))
 	s.await(`leader_lock_timeline{OURS} == 1 and on (target) leader_lock_led == 1`)
+	if reloads {
+		s.stage.reload(s.t, s.deployment+".0")
+		s.until("the new watcher sees the leader", func(l look) bool { return l.isLed })
+	}
 	s.stayFaulty(alert{name: onOldPrimary, datname: "shop"})
 }
 
 func oneOfTwoDatabases(s *story) {
+	loseOneOfTwoLeaders(s)
+	s.stayFaulty(alert{name: leaderMissing, datname: "lost"})
+}
+
+// Only the history file knows that the database had a leader.
+func restartBesideLostLeader(s *story) {
+	loseOneOfTwoLeaders(s)
+	s.await(`leader_lock_led{OURS,datname="lost"} == 0`)
+
+	s.stage.restart(s.t)
+	s.until("the new exporter sees the other leader", func(l look) bool { return l.isLed })
+	s.stayFaulty(alert{name: leaderMissing, datname: "lost"})
+}
+
+func loseOneOfTwoLeaders(s *story) {
 	server := newServerWith(s.t, "kept", "lost")
 	s.startReplica(server.DSN("kept"), "first")
 	stop := s.startReplica(server.DSN("lost"), "other")
@@ -214,7 +270,6 @@ func oneOfTwoDatabases(s *story) {
 	s.awaitGreen("first", "other")
 
 	stop()
-	s.stayFaulty(alert{name: leaderMissing, datname: "lost"})
 }
 
 // The second target never sees a leader in one of the databases.

@@ -9,7 +9,9 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,14 +20,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/plexsphere/leader-exporter/internal/testing/freeport"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
 // stage is the exporter and the Prometheus that all stories share.
 type stage struct {
-	ready      chan struct{} // closed when the next two fields are set, or the start has failed
+	ready      chan struct{} // closed when the next five fields are set, or the start has failed
 	exporter   *exporter
 	prometheus string
+	command    []string     // of the exporter
+	file       string       // of the exporter
+	stop       func()       // stops the exporter
 	unfinished atomic.Int64 // number of stories
 
 	mu     sync.Mutex // guards the fields below
@@ -74,20 +80,58 @@ func tellStories(t *testing.T, plots map[string]func(*story)) {
 	g.start(t, program, targets)
 }
 
-// start runs the exporter, and a Prometheus that scrapes only the exporter and has the rules for its file.
+// start runs the exporter, and a Prometheus that scrapes only the exporter and has the rules for its file. For a target
+// without a deployment, Prometheus adds that label.
 func (g *stage) start(t *testing.T, program string, targets []string) {
 	t.Helper()
-	config := "--config.file=" +
-		newFile(t, fmt.Sprintf("{check_interval: %s, targets: [%s]}", storyCheckInterval, strings.Join(targets, ", ")))
-	p := rig.Serve(t, exec.Command(program, config, "--poll.interval=500ms", "--poll.max-duty-cycle=1"))
-	g.exporter = &exporter{"http://" + p.Address, p.Log}
+	address, err := freeport.Address()
+	must(t, err)
 
-	rules, err := exec.Command(program, "rules", config, "--scrape-interval=1s", "--evaluation-interval=1s").Output()
+	g.file = newFile(t, fmt.Sprintf("{check_interval: %s, targets: [%s]}", storyCheckInterval, strings.Join(targets, ", ")))
+	g.command = []string{
+		program, "--config.file=" + g.file, "--poll.interval=500ms", "--poll.max-duty-cycle=1", "--web.enable-lifecycle",
+		"--web.listen-address=" + address, "--history.path=" + filepath.Join(t.TempDir(), "history"),
+	}
+	g.exporter = &exporter{url: "http://" + address}
+	g.startExporter(t)
+
+	rules, err := exec.Command(program, "rules", "--config.file="+g.file, "--scrape-interval=1s",
+		"--evaluation-interval=1s").Output()
 	must(t, err)
 	g.prometheus = rig.Prometheus(t, newFile(t, fmt.Sprintf(`{
 		global: {scrape_interval: 1s, evaluation_interval: 1s}, rule_files: [%q],
-		scrape_configs: [{job_name: leader-exporter, static_configs: [{targets: [%q]}]}]}`,
-		newFile(t, string(rules)), p.Address)), t.TempDir()).Address
+		scrape_configs: [{job_name: leader-exporter, static_configs: [{targets: [%q]}],
+			metric_relabel_configs: [{source_labels: [story], regex: (.+), target_label: deployment}]}]}`,
+		newFile(t, string(rules)), address)), t.TempDir()).Address
+}
+
+func (g *stage) startExporter(t *testing.T) {
+	t.Helper()
+	g.stop = rig.Start(t, exec.Command(g.command[0], g.command[1:]...)).Stop
+	g.exporter.awaitBody(t, "/metrics", "leader_lock_up")
+}
+
+// restart would disturb other stories, so it needs a stage of its own.
+func (g *stage) restart(t *testing.T) {
+	t.Helper()
+	g.stop()
+	g.startExporter(t)
+}
+
+// reload gives a target a new watcher, by changing a setting that no series shows.
+func (g *stage) reload(t *testing.T, target string) {
+	t.Helper()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	file, err := os.ReadFile(g.file)
+	must(t, err)
+	name := "name: " + target + ","
+	must(t, os.WriteFile(g.file, []byte(strings.Replace(string(file), name, name+" jobs: none,", 1)), 0o600))
+
+	if response := g.exporter.request(http.MethodPost, "/-/reload"); response.Code != http.StatusOK {
+		t.Fatalf("the reload has failed: %s", response.Body)
+	}
 }
 
 // look is what the rules, the page and the metrics say about a deployment, in that order.
@@ -167,8 +211,8 @@ func (g *stage) cards(t *testing.T) map[string][]card {
 }
 
 var (
-	ledSample  = regexp.MustCompile(`(?m)^leader_lock_led\{.*deployment="([^"]*)".*\} 1$`)
-	downSample = regexp.MustCompile(`(?m)^leader_lock_up\{.*deployment="([^"]*)".*\} 0$`)
+	ledSample  = regexp.MustCompile(`(?m)^leader_lock_led\{.*target="([^".]*).*\} 1$`)
+	downSample = regexp.MustCompile(`(?m)^leader_lock_up\{.*target="([^".]*).*\} 0$`)
 )
 
 // ledDeployments asks the exporter, because Prometheus lags behind the page.

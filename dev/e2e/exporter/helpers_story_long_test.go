@@ -32,6 +32,7 @@ type story struct {
 	stage      *stage
 	deployment string
 	targets    []string // for the exporter's file
+	isUnnamed  bool     // only Prometheus gives the targets their deployment
 
 	declare func()     // tells the stage that targets is complete
 	finish  func()     // tells the stage that the story has seen enough
@@ -45,9 +46,15 @@ func (s *story) watch(lock string, dsns ...string) {
 	if lock != "" {
 		lock = ", locks: [" + lock + "]"
 	}
+
+	// The servers of all stories are copies of one cluster, so some label must tell them apart.
+	label := "deployment"
+	if s.isUnnamed {
+		label = "story"
+	}
 	for i, dsn := range dsns {
-		const target = "{name: %s.%d, dsn: %q, labels: {deployment: %s}%s}"
-		s.targets = append(s.targets, fmt.Sprintf(target, s.deployment, i, dsn, s.deployment, lock))
+		const target = "{name: %s.%d, dsn: %q, labels: {%s: %s}%s}"
+		s.targets = append(s.targets, fmt.Sprintf(target, s.deployment, i, dsn, label, s.deployment, lock))
 	}
 
 	s.declare()

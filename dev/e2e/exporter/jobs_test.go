@@ -1,9 +1,12 @@
 package exporter_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
@@ -60,5 +63,28 @@ func TestStatusPageShowsJobs(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the page has %q, want %q", got, want)
+	}
+}
+
+func TestStatusPageFitsAPhoneWhileAJobRuns(t *testing.T) {
+	db := pgtest.Database(t)
+	storeJobs(t, db)
+	elector, _ := startReplica(t, db, "api-7d9f-x2x")
+	pgtest.Eventually(t, patience, "the replica leads", func() (bool, string) { return elector.IsLeader(), "" })
+
+	job, err := schedule.New(schedule.Config{Name: "weekly-report", Spec: "0 6 * * 1", Pool: db.Pool(t), Leader: elector},
+		func(ctx context.Context, _ time.Time) error { <-ctx.Done(); return ctx.Err() })
+	must(t, err)
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { _ = job.Run(t.Context()) })
+
+	t.Setenv("LEADER_EXPORTER_DSN", db.DSN)
+	b := startBrowser(t)
+	b.resize(t, 320)
+	b.open(t, startExporter(t).url+"/")
+	b.awaitText(t, ".lock .jobs", "after this run")
+	if width := eval[int](t, b, `document.documentElement.scrollWidth`); width > 320 {
+		t.Errorf("the page is %d pixels wide on a phone with 320", width)
 	}
 }

@@ -101,3 +101,36 @@ func TestStatusPageKeepsSelectionFocusAndScrollPosition(t *testing.T) {
 	b.awaitRefresh(t)
 	requireKept("a change of the selected time", "")
 }
+
+func TestStatusPageKeepsTheCardInViewWhenItMoves(t *testing.T) {
+	db := pgtest.Database(t)
+	holder := db.Connect(t)
+	_, err := holder.Exec(t.Context(), "SELECT pg_advisory_lock(n) FROM generate_series(1, 9) AS n")
+	must(t, err)
+
+	var locks string
+	for key := range 9 {
+		locks += fmt.Sprintf(`{name: n%d, key: "%[1]d", check_interval: none}, `, key+1)
+	}
+	e := startExporter(t, "--poll.interval=2s",
+		"--config.file="+newFile(t, fmt.Sprintf(`targets: [{name: prod, dsn: '%s', locks: [%s]}]`, db.DSN, locks)))
+	b := startBrowser(t)
+	b.resize(t, 360)
+	b.open(t, e.url+"/")
+	b.awaitText(t, "h1", "Each election has a leader")
+
+	// The reader has the fifth card in a window that shows little else.
+	eval[bool](t, b, `(() => {
+		document.styleSheets[0].insertRule("section { min-height: 800px }");
+		window.card = document.querySelectorAll("section")[4];
+		scrollBy(0, card.getBoundingClientRect().top - 50);
+		return true;
+	})()`)
+
+	_, err = holder.Exec(t.Context(), "SELECT pg_advisory_unlock(5)")
+	must(t, err)
+	b.awaitText(t, "nav + .lock.bad .name", "n5")
+	if top := eval[float64](t, b, `card.getBoundingClientRect().top`); top < 0 || top > 100 {
+		t.Errorf("the card was at 50 pixels, and is at %v", top)
+	}
+}

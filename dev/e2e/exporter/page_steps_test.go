@@ -91,3 +91,41 @@ func TestOpenPageLoadsTheFilesOfAnUpgradedExporter(t *testing.T) {
 		return got == current, fmt.Sprint(got, err)
 	})
 }
+
+// The exporter polls the database postgres, and may not connect to those of the replicas.
+func TestStepForADatabaseWithoutConnectEndsTheAlarm(t *testing.T) {
+	server := pgtest.Cluster(t, pgserver.Options{})
+	must(t, server.Exec(t.Context(), "postgres", "CREATE ROLE monitor LOGIN IN ROLE pg_read_all_stats"))
+	b := startBrowser(t)
+
+	for _, name := range []string{"with_jobs", "without_jobs"} {
+		must(t, server.Exec(t.Context(), "postgres", "CREATE DATABASE "+name))
+		revoke := "REVOKE CONNECT ON DATABASE " + name + " FROM PUBLIC, monitor"
+		must(t, server.Exec(t.Context(), name, revoke))
+		db := &pgtest.DB{Name: name, DSN: server.DSN(name), Server: server}
+		startReplica(t, db, "api-1")
+		if name == "with_jobs" {
+			storeJobs(t, db)
+		}
+
+		e := startExporter(t, "--poll.interval=100ms", "--config.file="+newFile(t, fmt.Sprintf(
+			`targets: [{name: a, dsn: %q, locks: [{election: "", databases: [%s]}]}]`,
+			strings.Replace(server.DSN("postgres"), "postgres@", "monitor@", 1), name)))
+		b.open(t, e.url+"/")
+		b.awaitText(t, ".lock.unsure .advice", "GRANT CONNECT")
+		grants := eval[[]string](t, b, `[...document.querySelectorAll(".advice code")].map((code) => code.innerText)`)
+
+		if name == "with_jobs" {
+			must(t, server.Exec(t.Context(), name, strings.Join(grants, "")))
+			b.awaitText(t, ".lock .jobs", "1 failing")
+			continue
+		}
+
+		must(t, server.Exec(t.Context(), name, grants[0]))
+		b.awaitText(t, ".lock.good .answer", "api-1 leads")
+
+		// The database was last seen without tables of jobs.
+		must(t, server.Exec(t.Context(), name, revoke))
+		b.awaitText(t, ".lock.good", "may not connect")
+	}
+}

@@ -18,7 +18,10 @@ type Advice struct {
 	Text    string // up to three short sentences, without the last full stop
 	Command string // a command or a statement, which works as it is
 	Where   string // says where to run a command, and as whom
+	Then    string // says when ThenCommand must follow
 	Runbook string // the name of the runbook with the further steps; empty if none is needed
+
+	ThenCommand string
 }
 
 // The runbooks in docs/runbooks.
@@ -101,18 +104,23 @@ func forSeveralPrimaries(c *Card) Advice {
 		targets = append(targets, v.Target)
 	}
 
+	runbook := runbookMultiple
+	if c.isOnOldPrimary() && len(c.leaders()) < 2 {
+		runbook = runbookOldPrimary
+	}
+
 	return Advice{
 		Text: "Leave the replicas running, and ask your failover tool about the targets " + status.List(targets) + ". " +
 			"If they are separate copies, such as shards, give each its own deployment label. Otherwise, have your DBA " +
 			"stop the server that the tool has not chosen as the primary, but keep its data",
-		Runbook: runbookMultiple,
+		Runbook: runbook,
 	}
 }
 
 func forUnknown(c *Card) Advice {
 	const ifItRuns = "If this server runs, check the exporter's connection string and privileges"
 
-	switch others := c.cluster.otherPrimaries(c.View); {
+	switch other := c.cluster.otherPrimary(c.View); {
 	case c.isStandby():
 		return Advice{
 			Text:    "Point the exporter's connection string at the primary, and do not promote this server",
@@ -125,10 +133,10 @@ func forUnknown(c *Card) Advice {
 			Text: "Check which database the replicas use. If it is this one, ask your DBA where it has gone. Otherwise, " +
 				"correct the name under databases in the exporter's file, and reload the exporter",
 		}
-	case len(others) > 0: // That one can also be an older primary, or a copy that serves another shard.
+	case other != nil: // That one can also be an older primary, or a copy that serves another shard.
 		return Advice{
 			Text: "Leave the replicas running. " + ifItRuns + ". If it is down, keep its data, and ask your failover " +
-				"tool: if that has chosen target " + others[0].Target + " in its place, it may return only as a standby",
+				"tool: if that has chosen target " + other.Target + " in its place, it may return only as a standby",
 			Runbook: runbookTargetDown,
 		}
 	default:

@@ -30,6 +30,7 @@ func TestStepNamesTheJobThatRanWhenTheLeaderStopped(t *testing.T) {
 
 		w.Jobs[0].Jobs[0].IsCutShort = true
 		w.want("a", health.Bad, "The job invoices was running when api-1 stopped", "leader-exporter jobs --datname=db")
+		w.want("a", health.Bad, "pause that job even if the log has no error", "ends after a day", "jobs resume")
 		w.Jobs[0].Jobs[0].State = jobtable.Paused
 		w.want("a", health.Bad, "!invoices")
 	})
@@ -49,6 +50,35 @@ func TestJobIsBlamedOnlyByAReadingFromAfterItsLeaderCouldRunIt(t *testing.T) {
 			w.want("a", health.Bad, "why the job invoices does not start")
 		})
 	}
+}
+
+func TestInterruptedJobIsBlamedOnlyIfTheNewLeaderHasNotBegunIt(t *testing.T) {
+	inWorld(t, "a", func(w *world, _ ...*server) {
+		w.run(100, "api-1")
+		w.run(2, "api-2")
+		w.Jobs = []jobs.List{reading("a", jobtable.Interrupted)}
+		w.want("a", health.Bad, "Wait 20 seconds", "!ause")
+
+		w.run(30, "api-2")
+		w.Jobs = []jobs.List{reading("a", jobtable.Interrupted)}
+		w.want("a", health.Bad, "memory limit", "Pause the job invoices only if", "ends after a day", "jobs resume")
+	})
+}
+
+func TestLeaderWhoseJobsCannotBeLookedForIsNotGreen(t *testing.T) {
+	inWorld(t, "a", func(w *world, s ...*server) {
+		w.run(5, "api-1")
+		w.Jobs = []jobs.List{{Target: "a", Problems: []jobs.Problem{
+			{Target: "a", Datname: "db", Kind: jobs.Unread, IsBlind: true},
+		}}}
+		w.want("a", health.Unsure, "cannot look for scheduled jobs", "Let the exporter connect", "!jobs: none")
+		w.ConfigFile = "/etc/exporter.yml"
+		w.want("a", health.Unsure, `set "jobs: none"`, "!migration")
+
+		s[0].ownCode = true
+		w.run(5, "api-1")
+		w.want("a", health.Good)
+	})
 }
 
 func TestLeaderWhoseJobsCannotBeReadIsNotGreen(t *testing.T) {

@@ -54,12 +54,12 @@ func (a adviser) forFreeLock(c *Card) Advice {
 // Switching the check off hides a frozen leader, so only work that happens now is a reason for that.
 func (a adviser) restartSilent(c *Card) string {
 	holder := c.Holder.Name()
-	if address := deref(c.Holder.ClientAddr); address != "" {
+	if address := deref(c.Holder.ClientAddr); address != "" && holder == deref(c.Holder.ApplicationName) {
 		holder += " at " + address
 	}
 
-	watch := "If " + holder + " belongs to another service, call its owner. Otherwise, watch it, because earlier log " +
-		"lines prove nothing: if it does background work right now, "
+	watch := "If " + holder + " belongs to another service, or if no work is due now, as between nightly runs, call " +
+		"its owner. Otherwise, watch it, because earlier log lines prove nothing: if it does background work right now, "
 	restart := ". If it is your replica and leaves due work undone, restart " +
 		cmp.Or(deref(c.Holder.ApplicationName), "its program") + ", and end its session if that remains"
 

@@ -8,7 +8,7 @@ import (
 )
 
 func TestOnlyALockWithoutAnIntervalIsOfferedNone(t *testing.T) {
-	const watch = "call its owner. Otherwise, watch it, because earlier log lines prove nothing"
+	const watch = "as between nightly runs, call its owner. Otherwise, watch it, because earlier log lines prove nothing"
 
 	inWorld(t, "a", func(w *world, s ...*server) {
 		w.run(5, "billing:silent")

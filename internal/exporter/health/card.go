@@ -23,7 +23,7 @@ type Card struct {
 	Jobs     *JobTable      // nil if there are none
 	JobNotes []jobs.Problem // why some jobs of its target are unknown
 
-	unreadJobs *jobs.Problem // why tables that can have the leader's jobs cannot be read; nil if there are none
+	unreadJobs *jobs.Problem // why the leader may have jobs that the exporter cannot see; nil if it has none
 }
 
 // newCards puts the views on cards. It returns those standbys apart that only accompany a primary of their service.
@@ -61,7 +61,9 @@ func newCards(views []*View) (cards []*Card, standbys []*View) {
 
 	for _, c := range cards {
 		if c.IsFree() || c.isDown() {
-			c.ledOn = leaders[c.election()]
+			e := c.election()
+			e.datname = c.lastDatname
+			c.ledOn = leaders[e]
 		}
 	}
 
@@ -113,9 +115,10 @@ func (c *Card) ID() string {
 
 // leaders returns a view for each server on which a replica leads. Several mean that the cluster has several primaries.
 func (c *Card) leaders() (leaders []*View) {
+	isFound := make(map[server]bool)
 	for _, v := range c.views {
-		isSame := func(other *View) bool { return other.server == v.server }
-		if v.HasLeader() && !slices.ContainsFunc(leaders, isSame) {
+		if v.HasLeader() && !isFound[v.server] {
+			isFound[v.server] = true
 			leaders = append(leaders, v)
 		}
 	}

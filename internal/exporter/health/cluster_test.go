@@ -1,10 +1,14 @@
 package health_test
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/health"
+	"github.com/plexsphere/leader-exporter/internal/exporter/history"
 )
 
 func TestOldPrimaryIsRedForAsLongAsItsAlertFires(t *testing.T) {
@@ -120,4 +124,110 @@ func TestServerThatIsDownIsNeverStartedUnasked(t *testing.T) {
 		w.run(5, down, "api-3")
 		w.want("a", health.Unsure, "!only as a standby")
 	})
+}
+
+func TestServerThatIsAStandbyAgainProvesNoNewerPrimary(t *testing.T) {
+	inWorld(t, "a b", func(w *world, s ...*server) {
+		s[1].timeline = 2
+		w.run(5, "api-1", free)
+		w.want("a", health.Bad, "old primary")
+		if runbook := w.card("a").Advice.Runbook; runbook != "BackgroundLeaderOnOldPrimary" {
+			t.Errorf("one leader on an old primary has the runbook %s", runbook)
+		}
+
+		w.run(5, "api-1", down)
+		w.want("a", health.Bad, "old primary")
+		w.run(5, "api-1", standby)
+		w.want("a", health.Good)
+		w.run(5, "api-1", down)
+		w.want("a", health.Good)
+
+		w.run(5, "api-1", free) // a second drill
+		w.want("a", health.Bad, "old primary")
+	})
+
+	// The alert fires, because one target has seen both.
+	inWorld(t, "a", func(w *world, s ...*server) {
+		s[0].timeline = 2
+		w.run(5, "api-2")
+		w.run(5, standby)
+		s[0].timeline = 1
+		w.run(5, "api-1")
+		w.want("a", health.Bad, "old primary")
+	})
+}
+
+func TestTargetsWithoutADeploymentAreOneServiceOnlyWithEqualLabelsInOneCluster(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(b *server)
+		want   health.Tone
+	}{
+		"the same":        {func(*server) {}, health.Bad},
+		"an empty label":  {func(b *server) { b.target.Labels = map[string]string{"env": ""} }, health.Bad},
+		"another label":   {func(b *server) { b.target.Labels = map[string]string{"env": "staging"} }, health.Good},
+		"another cluster": {func(b *server) { b.SystemIdentifier = 8 }, health.Good},
+	} {
+		t.Log(name)
+		inWorld(t, "a b", func(w *world, s ...*server) {
+			s[0].target.Labels, s[1].target.Labels = nil, nil
+			tc.change(s[1])
+			w.run(5, "api-1", "api-2")
+			w.want("a", tc.want)
+		})
+	}
+}
+
+func TestCardOfADeadServerNamesOnlyTheLeaderOfItsDatabase(t *testing.T) {
+	for datname, want := range map[string]string{"db": "api-2 leads on target b", "billing": ""} {
+		inWorld(t, "a b", func(w *world, s ...*server) {
+			s[1].datname = datname
+			w.run(5, "api-1", standby)
+			w.run(5, down, "api-2")
+
+			if got := w.card("a").Headline.Instead; got != want {
+				t.Errorf("with a leader in %s, the card says %q, want %q", datname, got, want)
+			}
+		})
+	}
+}
+
+// countingHistory counts the queries.
+type countingHistory struct {
+	health.History
+	queries int
+}
+
+func (h *countingHistory) Terms(q history.Query) (history.Page, error) {
+	h.queries++
+	return h.History.Terms(q)
+}
+
+func TestDeadTargetsCostLinearTime(t *testing.T) {
+	queries := func(targets int, shareDatabase bool) int {
+		var names, leaders []string
+		for i := range targets {
+			names, leaders = append(names, fmt.Sprint("t", i)), append(leaders, "api-1")
+		}
+
+		counted := &countingHistory{}
+		inWorld(t, strings.Join(names, " "), func(w *world, all ...*server) {
+			for _, s := range all {
+				if !shareDatabase {
+					s.Server, s.datname = all[0].Server, s.name
+				}
+			}
+			w.run(2, leaders...)
+			w.run(2, slices.Repeat([]string{down}, targets)...)
+
+			counted.History, w.History = w.History, counted
+			w.want(names[targets-1], health.Unsure, "last: api-1")
+		})
+		return counted.queries
+	}
+
+	for _, shareDatabase := range []bool{true, false} {
+		if few, many := queries(4, shareDatabase), queries(40, shareDatabase); many > 10*few {
+			t.Errorf("one database: %v; 4 targets cost %d queries, and 40 cost %d", shareDatabase, few, many)
+		}
+	}
 }

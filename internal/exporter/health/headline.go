@@ -15,6 +15,7 @@ type Headline struct {
 	Who     string // such as "shop/api-7d9f leads"
 	When    string // for how long
 	Last    string // who led before, if nobody is known to lead now
+	Instead string // who leads on another target, if this one cannot be queried
 	Reason  string // why the card is not green
 	trouble string // what the heading of the page calls the fault; empty if there is none
 }
@@ -83,6 +84,8 @@ func leaderHeadline(c *Card) Headline {
 	case c.Past.unmetSurvival > 0:
 		h.set(Unsure, "no lasting leader",
 			"no leader has lasted "+status.ExactDuration(c.Past.unmetSurvival)+" lately, as when replicas keep crashing")
+	case c.unreadJobs != nil && c.unreadJobs.IsBlind:
+		h.set(Unsure, "cannot look for jobs", "the exporter cannot look for scheduled jobs, so one may fail unseen")
 	case c.unreadJobs != nil:
 		h.set(Unsure, "cannot read the jobs", "the exporter cannot read the tables of jobs, so a job may fail unseen")
 	}
@@ -109,6 +112,10 @@ func unknownHeadline(c *Card) Headline {
 		h.Last = c.Past.Timeline.LastLeader()
 	} else {
 		h.Who = "Cannot query target " + c.Target
+		h.Instead = c.ledOn.Holder.Name() + " leads on target " + c.ledOn.Target
+		if c.lastDatname == "" {
+			h.Instead += ", in database " + c.ledOn.Datname
+		}
 		h.trouble = "cannot query target " + c.Target
 	}
 

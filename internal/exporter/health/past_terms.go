@@ -19,7 +19,8 @@ type sighting struct {
 
 // readTable reads the newest terms of that length of time. The first witness is the card's own.
 func (s pastSource) readTable(p *Past, witnesses []witness, length time.Duration) error {
-	var all []sighting
+	var all []*sighting
+	byPID := make(map[uint32][]*sighting)
 	for _, w := range witnesses {
 		q := w.name.Query()
 		q.From = w.now.Add(-length)
@@ -34,11 +35,18 @@ func (s pastSource) readTable(p *Past, witnesses []witness, length time.Duration
 		p.MoreTerms = p.MoreTerms || newest.Next != ""
 		for i, term := range s.present.Convert(newest).Terms {
 			term.Ongoing = term.Ongoing && w.IsKnown() // otherwise, it may have ended
-			all = addSighting(all, sighting{newest.Terms[i], term})
+			next := &sighting{newest.Terms[i], term}
+			if known := slices.IndexFunc(byPID[term.PID], next.isSameTerm); known >= 0 {
+				byPID[term.PID][known].join(term)
+				continue
+			}
+
+			all = append(all, next)
+			byPID[term.PID] = append(byPID[term.PID], next)
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b sighting) int { return b.term.Start.Compare(a.term.Start) })
+	slices.SortStableFunc(all, func(a, b *sighting) int { return b.term.Start.Compare(a.term.Start) })
 	p.MoreTerms = p.MoreTerms || len(all) > tableTerms
 	p.hasOnlyOtherKeys = len(all) > 0
 
@@ -51,17 +59,14 @@ func (s pastSource) readTable(p *Past, witnesses []witness, length time.Duration
 	return nil
 }
 
-// addSighting adds a term, or joins it with what another target has seen of it.
-func addSighting(all []sighting, next sighting) []sighting {
-	i := slices.IndexFunc(all, func(known sighting) bool {
-		return known.entry.Target != next.entry.Target && known.entry.Is(&next.entry.Term)
-	})
-	if i < 0 {
-		return append(all, next)
-	}
+// isSameTerm reports whether another target has recorded the same term.
+func (s *sighting) isSameTerm(known *sighting) bool {
+	return known.entry.Target != s.entry.Target && known.entry.Is(&s.entry.Term)
+}
 
-	joined := all[i].term
-	other := next.term
+// join adds what another target has seen of the term.
+func (s *sighting) join(other status.Term) {
+	joined := s.term
 	if other.LastSeen.After(joined.LastSeen) {
 		joined, other = other, joined
 	}
@@ -75,6 +80,5 @@ func addSighting(all []sighting, next sighting) []sighting {
 	}
 	joined.Ongoing = (joined.Ongoing || other.Ongoing) && joined.End == nil
 
-	all[i].term = joined
-	return all
+	s.term = joined
 }

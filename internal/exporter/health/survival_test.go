@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/health"
+	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
 // crash lets leaders come and go for so many seconds. Each lasts for a time, and the last one still leads.
@@ -55,6 +56,8 @@ func TestSurvivalFollowsTheRule(t *testing.T) {
 		"a named election":             {func(s *server) { ownLock(s, "background-leader/mail") }, 1000, 5, unsure},
 		"a lock for each run":          {func(s *server) { ownLock(s, "nightly") }, 1000, 5, good},
 		"the same, with a like name":   {func(s *server) { ownLock(s, "background-leader-2") }, 1000, 5, good},
+		"an own name and interval":     {func(s *server) { timedLock(s, 5*time.Second) }, 1000, 5, unsure},
+		"an own name alone":            {func(s *server) { timedLock(s, 0) }, 1000, 5, unsure},
 		"the library with an own name": {func(s *server) { s.target.Locks[0].Name = "own" }, 1000, 5, unsure},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -70,7 +73,27 @@ func TestSurvivalFollowsTheRule(t *testing.T) {
 
 func ownLock(s *server, name string) {
 	s.target.Locks[0].Name = name
+	s.target.Locks[0].CheckInterval = lockwatch.NoHeartbeat
 	s.ownCode = true
+}
+
+func timedLock(s *server, interval time.Duration) {
+	ownLock(s, "billing")
+	s.target.Locks[0].CheckInterval = interval
+}
+
+func TestLeaderLastsOnlyUntilItFreezes(t *testing.T) {
+	for works, want := range map[int]health.Tone{3: health.Unsure, 80: health.Good} {
+		inWorld(t, "a", func(w *world, _ ...*server) {
+			for i := range 10 {
+				w.run(works, fmt.Sprint("api-", i%2))
+				w.run(67, fmt.Sprint("api-", i%2, ":silent"))
+				w.run(1, free)
+			}
+			w.run(3, "last")
+			w.want("a", want)
+		})
+	}
 }
 
 // The alert goes on firing until that leader has lasted.

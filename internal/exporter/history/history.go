@@ -99,7 +99,7 @@ func Open(cfg Config) *Store {
 	loaded := make(chan struct{})
 	s := &Store{
 		cfg: cfg, changed: make(chan struct{}, 1), stop: stop, done: make(chan struct{}), loaded: loaded,
-		terms: make(index), grown: make(map[recordID]bool), inherited: make(map[recordID]bool),
+		terms: newIndex(), grown: make(map[recordID]bool), inherited: make(map[recordID]bool),
 		intervals: make(map[string]time.Duration),
 	}
 
@@ -113,7 +113,7 @@ func Open(cfg Config) *Store {
 
 // Read returns a Store with the terms of a file, even if an exporter is writing to it. The Store needs no Close.
 func Read(path string) (*Store, error) {
-	s := &Store{terms: make(index), inherited: make(map[recordID]bool)}
+	s := &Store{terms: newIndex(), inherited: make(map[recordID]bool)}
 	terms, err := readFile(path)
 	s.merge(terms)
 	return s, err
@@ -138,7 +138,7 @@ func (s *Store) OpenTerms(target string) (open []lockwatch.Term) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	for _, terms := range s.terms[target] {
+	for _, terms := range s.terms.byTarget[target] {
 		for _, r := range terms {
 			if r.isOpen() {
 				open = append(open, r.entry().Term)

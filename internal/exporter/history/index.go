@@ -5,30 +5,49 @@ import (
 	"maps"
 )
 
-// index has the terms of each lock, by target. Each list is sorted by [byID], and none is empty.
-type index map[string]map[lockID][]*record
+// index has the terms of each lock. Each list is sorted by [byID], and none is empty.
+type index struct {
+	byTarget map[string]map[lockID][]*record
+	targets  map[lockID]map[string]bool // those that have terms of a lock, by that lock without its target
+}
 
-func (x index) get(lock lockID) []*record { return x[lock.target][lock] }
+func newIndex() index {
+	return index{byTarget: make(map[string]map[lockID][]*record), targets: make(map[lockID]map[string]bool)}
+}
+
+func (x index) get(lock lockID) []*record { return x.byTarget[lock.target][lock] }
 
 // set replaces the terms of a lock. You may call it for the current lock of an iteration.
 func (x index) set(lock lockID, terms []*record) {
-	if x[lock.target] == nil {
-		x[lock.target] = make(map[lockID][]*record)
-	}
-	x[lock.target][lock] = terms
-
+	onAnyTarget := lockID{AnyTarget, lock.datname, lock.name}
 	if len(terms) == 0 {
-		delete(x[lock.target], lock)
+		deleteNested(x.byTarget, lock.target, lock)
+		deleteNested(x.targets, onAnyTarget, lock.target)
+		return
 	}
-	if len(x[lock.target]) == 0 {
-		delete(x, lock.target)
+
+	setNested(x.byTarget, lock.target, lock, terms)
+	setNested(x.targets, onAnyTarget, lock.target, true)
+}
+
+func setNested[A, B comparable, V any](m map[A]map[B]V, a A, b B, value V) {
+	if m[a] == nil {
+		m[a] = make(map[B]V)
+	}
+	m[a][b] = value
+}
+
+func deleteNested[A, B comparable, V any](m map[A]map[B]V, a A, b B) {
+	delete(m[a], b)
+	if len(m[a]) == 0 {
+		delete(m, a)
 	}
 }
 
 // all iterates over the locks of all targets.
 func (x index) all() iter.Seq2[lockID, []*record] {
 	return func(yield func(lockID, []*record) bool) {
-		for _, locks := range x {
+		for _, locks := range x.byTarget {
 			for lock, terms := range locks {
 				if !yield(lock, terms) {
 					return
@@ -47,7 +66,7 @@ func (x index) selected(q Query) iter.Seq2[lockID, []*record] {
 
 	locks := x.all()
 	if q.Target != "" {
-		locks = maps.All(x[q.Target])
+		locks = maps.All(x.byTarget[q.Target])
 	}
 
 	return func(yield func(lockID, []*record) bool) {

@@ -7,16 +7,31 @@ import (
 	"github.com/plexsphere/leader-exporter/lockwatch"
 )
 
+// AnyTarget stands for all targets in [Store.HadLeader].
+const AnyTarget = ""
+
 // HadLeader reports whether a term of the lock has led in the database. It is [lockwatch.LockState.HadLeader] for the
 // time that the Store covers. The term must be of the cluster with that system identifier, unless that is 0.
 func (s *Store) HadLeader(target, datname, lock string, cluster int64) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	return slices.ContainsFunc(s.terms.get(lockID{target, datname, lock}), func(r *record) bool {
-		c := r.common.Value()
-		return c.hasLed && (cluster == 0 || c.systemIdentifier == cluster)
-	})
+	hasLed := func(target string) bool {
+		return slices.ContainsFunc(s.terms.get(lockID{target, datname, lock}), func(r *record) bool {
+			c := r.common.Value()
+			return c.hasLed && (cluster == 0 || c.systemIdentifier == cluster)
+		})
+	}
+	if target != AnyTarget {
+		return hasLed(target)
+	}
+
+	for candidate := range s.terms.targets[lockID{AnyTarget, datname, lock}] {
+		if hasLed(candidate) {
+			return true
+		}
+	}
+	return false
 }
 
 // LastLeaders returns the newest term that has led for each lock of the target, in each cluster and with each key.
@@ -29,7 +44,7 @@ func (s *Store) LastLeaders(target string) (last []lockwatch.Term) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	for _, terms := range s.terms[target] {
+	for _, terms := range s.terms.byTarget[target] {
 		newest := make(map[place]*record)
 		for _, r := range terms {
 			c := r.common.Value()
@@ -62,11 +77,13 @@ func ReadLedLocks(path string) (LedLocks, error) {
 	led := LedLocks{make(map[lockInCluster]bool)}
 	return led, scanFile(path, func(e *Entry) error {
 		if e.hasLed() {
-			lock := lockID{e.Target, e.Datname, e.Lock}
-			led.locks[lockInCluster{lock, 0}] = true
-			led.locks[lockInCluster{lock, e.Server.SystemIdentifier}] = true
+			for _, target := range []string{e.Target, AnyTarget} {
+				lock := lockID{target, e.Datname, e.Lock}
+				led.locks[lockInCluster{lock, 0}] = true
+				led.locks[lockInCluster{lock, e.Server.SystemIdentifier}] = true
+			}
 		}
-		if len(led.locks) > 2*maxFileTerms {
+		if len(led.locks) > 4*maxFileTerms {
 			return errTooManyTerms
 		}
 		return nil

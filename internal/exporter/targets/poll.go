@@ -15,7 +15,7 @@ import (
 // Poll polls each target in the file, and returns the state of all locks.
 func Poll(ctx context.Context, cfg Config, file config.Config, hadLeader HadLeader) []status.Lock {
 	all := cfg.targets(file)
-	services := newServices(file)
+	services := newServices(file, sameCluster)
 	found := make([][]status.Lock, len(all))
 
 	var polling sync.WaitGroup
@@ -59,7 +59,7 @@ func Watch(
 	watching, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	services := newServices(file)
+	services := newServices(file, sameCluster)
 	var polling sync.WaitGroup
 	for _, t := range cfg.targets(file) {
 		onSnapshot := func(s lockwatch.Snapshot) {

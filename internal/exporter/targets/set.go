@@ -110,15 +110,14 @@ func (s *Set) load(ctx context.Context) error {
 	stop(s.running) // the removed and changed targets
 	s.running = next
 
-	all := newServices(file)
-	pastLeaders := all.pastLeaders(s.history)
+	pastLeadersOf := pastLeaders(file, s.history)
 	for _, r := range added {
-		s.resumeWatcher(r, pastLeaders(r.target))
+		s.resumeWatcher(r, pastLeadersOf(r.target))
 	}
 
 	s.reloadSucceeded.Set(1)
 	s.reloadedAt.SetToCurrentTime()
-	s.publish(all)
+	s.publish(newServices(file, sameCluster))
 
 	for _, r := range added {
 		s.logger.InfoContext(ctx, "watching",

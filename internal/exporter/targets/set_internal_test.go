@@ -298,3 +298,25 @@ func TestLostLeaderIsStillMissedAfterARestart(t *testing.T) {
 		t.Errorf("these have had a leader: %q, want %q", got, want)
 	}
 }
+
+// The alert for an old primary remembers a newer one through a reload, so the status page must too.
+func TestChangedTargetRemembersItsPrimaries(t *testing.T) {
+	server := pgtest.Cluster(t, pgserver.Options{})
+	file := "targets: [{name: one, dsn: '" + server.DSN("postgres") + "', labels: {version: %s}}]"
+	s, change := newTestSet(t, "", fmt.Sprintf(file, "a"), func() {})
+
+	var cluster int64
+	pgtest.Eventually(t, patience, "the target has seen a primary", func() (bool, string) {
+		cluster = s.Targets()[0].Snapshot().Server.SystemIdentifier
+		seen, _ := s.Targets()[0].Primaries.Newest(cluster)
+		return seen == 1, fmt.Sprint(seen)
+	})
+
+	if err := server.Stop(pgserver.Fast); err != nil {
+		t.Fatal(err)
+	}
+	change(fmt.Sprintf(file, "b"))
+	if seen, _ := s.Targets()[0].Primaries.Newest(cluster); seen != 1 {
+		t.Errorf("after the reload, the newest timeline is %d", seen)
+	}
+}
