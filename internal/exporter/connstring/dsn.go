@@ -69,7 +69,7 @@ func parseOwnForm(dsn string) (p parsed, err error) {
 	if containsPassword(p.config) {
 		return parsed{}, malformed("a value contains the password: put spaces between the keys, or in a URL ? and &")
 	}
-	if err := cmp.Or(rejectImplausible(p.config), p.applyVariables()); err != nil {
+	if err := cmp.Or(rejectImplausible(p.config), p.applyVariables(), p.applyTLSVersions()); err != nil {
 		return parsed{}, err
 	}
 

@@ -25,7 +25,7 @@ type effect string
 
 const (
 	sent     effect = "sent to the server"
-	leastTLS effect = "applies; the exporter never uses less than TLS 1.2"
+	limitTLS effect = "limits the version of TLS"
 	unsent   effect = "left to the role, with a warning"
 	warned   effect = "ignored, with a warning"
 	refused  effect = "refused"
@@ -34,9 +34,9 @@ const (
 func keyRules() []keyRule {
 	return []keyRule{
 		{effect: sent, keys: "application_name fallback_application_name options pgdog.role pgdog.shard"},
-		{effect: leastTLS, keys: "ssl_min_protocol_version"},
+		{effect: limitTLS, keys: "ssl_max_protocol_version ssl_min_protocol_version"},
 		{effect: warned, keys: "gssdelegation gsslib keepalives keepalives_count keepalives_idle keepalives_interval " +
-			"load_balance_hosts replication ssl_max_protocol_version sslcompression sslkeylogfile"},
+			"load_balance_hosts replication sslcompression sslkeylogfile"},
 		{effect: warned, keys: "binary_parameters connection_limit currentSchema encoding pgbouncer prepareThreshold " +
 			"prepared_statements schema socket_timeout statement_cache_size supa uselibpqcompat"},
 		{
@@ -121,8 +121,7 @@ func (p *parsed) applyRules(written []string) (err error) {
 		switch rule := ruleFor(key); rule.effect {
 		case sent:
 			toSend[key] = params[key]
-		case leastTLS:
-			err = requireTLSVersion(p.config, key, params[key])
+		case limitTLS: // applyTLSVersions has read it
 		case unsent:
 			p.settings = append(p.settings, name)
 		case warned:

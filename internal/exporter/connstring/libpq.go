@@ -2,7 +2,6 @@ package connstring
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"slices"
@@ -30,8 +29,7 @@ func variableOf(key string) string { return "PG" + strings.ToUpper(strings.Repla
 func (p *parsed) applyVariables() (err error) {
 	all := attempts(p.config)
 	for _, key := range strings.Fields(`client_encoding datestyle geqo gssdelegation gssencmode gsslib hostaddr krbsrvname
-		load_balance_hosts requirepeer requiressl ssl_max_protocol_version ssl_min_protocol_version sslcompression sslcrl
-		sslcrldir sysconfdir`) {
+		load_balance_hosts requirepeer requiressl sslcompression sslcrl sslcrldir sysconfdir`) {
 		name := variableOf(key)
 		value := input.Variable(name)
 		_, overridden := p.config.RuntimeParams[key]
@@ -40,8 +38,6 @@ func (p *parsed) applyVariables() (err error) {
 		case value == "", overridden, key == "requiressl" && !slices.ContainsFunc(all, isUnencrypted):
 		case key == "hostaddr":
 			err = useAddress(p.config, value)
-		case ruleFor(key).effect == leastTLS:
-			err = requireTLSVersion(p.config, name, value)
 		case ruleFor(key).effect != refused,
 			key == "requirepeer" && !slices.ContainsFunc(all, isSocket),
 			strings.HasPrefix(key, "sslcrl") && !slices.ContainsFunc(all, isVerified):
@@ -54,22 +50,6 @@ func (p *parsed) applyVariables() (err error) {
 		}
 	}
 
-	return nil
-}
-
-// requireTLSVersion sets the oldest version of TLS. As libpq does, it ignores the case of the value.
-func requireTLSVersion(config *pgx.ConnConfig, name, value string) error {
-	switch strings.ToLower(value) {
-	case "", "tlsv1", "tlsv1.1", "tlsv1.2": // Go uses nothing older than 1.2
-	case "tlsv1.3":
-		for _, attempt := range attempts(config) {
-			if attempt.TLSConfig != nil {
-				attempt.TLSConfig.MinVersion = tls.VersionTLS13
-			}
-		}
-	default:
-		return errors.New(name + ": want TLSv1.2 or TLSv1.3")
-	}
 	return nil
 }
 
