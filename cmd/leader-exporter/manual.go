@@ -8,6 +8,8 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/plexsphere/leader-exporter/internal/cli"
 )
 
 // newManual returns the hidden command that prints the manual page of the packages.
@@ -36,5 +38,5 @@ func manualCommands(parent *cobra.Command, prefix string) (text string) {
 
 // manualFlags formats flags for a manual page: each line of the help becomes a paragraph.
 func manualFlags(flags *pflag.FlagSet) string {
-	return regexp.MustCompile(`(?m)^ +(.*?) {3,}(.*)`).ReplaceAllString(flags.FlagUsages(), ".TP\n.B $1\n$2")
+	return regexp.MustCompile(`(?m)^ +(.*?) {3,}(.*)`).ReplaceAllString(cli.FlagUsages(flags, 0), ".TP\n.B $1\n$2")
 }

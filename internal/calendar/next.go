@@ -35,11 +35,6 @@ type span struct {
 
 func (c Calendar) spanFrom(at time.Time) span {
 	start, end := at.In(c.zone).ZoneBounds()
-
-	// On the last day of a leap year, package time can report an end that has already passed.
-	if !end.IsZero() && !end.After(at) {
-		end = at.Add(time.Hour)
-	}
 	return span{start: start, end: end, entered: at, offset: c.offset(at)}
 }
 
