@@ -218,3 +218,24 @@ func TestHeadersOfEveryResponse(t *testing.T) {
 		}
 	}
 }
+
+// HTTP/2 needs a suite with AES-128.
+func TestWebConfigWithWhichNoServerStartsIsRefused(t *testing.T) {
+	cert, key, err := selfsigned.Certificate()
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := fmt.Sprintf("tls_server_config: {cert_file: %s, key_file: %s, cipher_suites: [%s]}\n",
+		newTestFile(t, string(cert)), newTestFile(t, string(key)), "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384")
+	t.Setenv("LEADER_EXPORTER_DSN", "host=127.0.0.1")
+
+	for more, isRefused := range map[string]bool{"": true, "http_server_config: {http2: false}": false} {
+		var stderr strings.Builder
+		flags := []string{"--config.check", "--web.config.file=" + string(newTestFile(t, text+more))}
+		code := run(t.Context(), flags, io.Discard, &stderr)
+
+		if (code != exitOK) != isRefused || strings.Contains(stderr.String(), "--web.config.file") != isRefused {
+			t.Errorf("with %q, the check exits with %d: %s", more, code, &stderr)
+		}
+	}
+}

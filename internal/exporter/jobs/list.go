@@ -99,7 +99,11 @@ func (r *Reader) logChanges() {
 		logger := r.cfg.Logger.With(slog.String("datname", p.Datname), slog.String("schema", p.Schema),
 			slog.String("reason", p.Error))
 		if p.isUnread() {
-			logger.WarnContext(r.ctx, "cannot show the jobs", slog.String("grant", jobtable.ForLog(p.Grant)))
+			grant := jobtable.ForLog(p.Grant)
+			if grant != p.Grant {
+				logger = logger.With(slog.String("hint", "leader-exporter jobs or the status page prints the grant plainly"))
+			}
+			logger.WarnContext(r.ctx, "cannot show the jobs", slog.String("grant", grant))
 		} else {
 			logger.WarnContext(r.ctx, "cannot show all about the jobs")
 		}

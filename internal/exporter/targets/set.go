@@ -48,6 +48,27 @@ type runningTarget struct {
 	done      chan struct{}      // closed when run has ended
 }
 
+// withoutRetired removes those of the target's past leaders that its watcher does not miss, as in a database that it
+// saw being dropped and created again. The history cannot tell that. For a nil target, it removes none.
+func (r *runningTarget) withoutRetired(leaders []lockwatch.Term) []lockwatch.Term {
+	if r == nil {
+		return leaders
+	}
+
+	type place struct{ datname, lock string }
+	isRetired := make(map[place]bool)
+	s := r.watcher.Snapshot()
+	for _, state := range s.Locks {
+		isRetired[place{state.Datname, state.Lock}] = !state.HadLeader()
+	}
+
+	return slices.DeleteFunc(leaders, func(term lockwatch.Term) bool {
+		hasKey := func(l lockwatch.Lock) bool { return l.Name == term.Lock && l.Key == term.Key }
+		return isRetired[place{term.Datname, term.Lock}] && slices.ContainsFunc(r.target.Locks, hasKey) &&
+			term.Server.SystemIdentifier == s.Server.SystemIdentifier
+	})
+}
+
 // Start reads the configuration and polls its targets until Close. It returns an error if the configuration is invalid.
 // The watchers record their terms in the history, so close the history after the Set.
 func Start(ctx context.Context, cfg Config, terms *history.Store, logger *slog.Logger) (*Set, error) {
@@ -106,11 +127,14 @@ func (s *Set) load(ctx context.Context) error {
 		next[t.Name] = r
 	}
 
+	previous := maps.Clone(s.running)
 	maps.DeleteFunc(s.running, func(name string, r *runningTarget) bool { return next[name] == r })
 	stop(s.running) // the removed and changed targets
 	s.running = next
 
-	pastLeadersOf := pastLeaders(file, s.history)
+	pastLeadersOf := pastLeaders(file, func(name string) []lockwatch.Term {
+		return previous[name].withoutRetired(s.history.LastLeaders(name))
+	})
 	for _, r := range added {
 		s.resumeWatcher(r, pastLeadersOf(r.target))
 	}

@@ -320,3 +320,45 @@ func TestChangedTargetRemembersItsPrimaries(t *testing.T) {
 		t.Errorf("after the reload, the newest timeline is %d", seen)
 	}
 }
+
+func TestReloadMissesALostLeaderButNoneInARecreatedDatabase(t *testing.T) {
+	server := pgtest.Cluster(t, pgserver.Options{})
+	execute := func(sql string) {
+		t.Helper()
+		if err := server.Exec(t.Context(), "postgres", sql); err != nil {
+			t.Fatal(err)
+		}
+	}
+	leadIn := func(name string) *pgx.Conn {
+		execute("CREATE DATABASE " + name)
+		return hold(t, &pgtest.DB{DSN: server.DSN(name)})
+	}
+	lost, _ := leadIn("lost"), leadIn("preview")
+
+	file := "targets: [{name: one, dsn: '" + server.DSN("postgres") + "', labels: {version: %s}, " +
+		"locks: [{election: '', databases: ['*']}]}]"
+	s, change := newTestSet(t, "", fmt.Sprintf(file, "a"), func() {})
+	await := func(want string) {
+		t.Helper()
+		pgtest.Eventually(t, patience, want, func() (bool, string) {
+			var got string
+			for _, state := range s.Targets()[0].Snapshot().Locks {
+				got += fmt.Sprint(state.Datname, " ", state.Holders, " ", state.HadLeader(), ", ")
+			}
+			return got == want, got
+		})
+	}
+
+	await("lost 1 true, postgres 0 false, preview 1 true, ")
+	_ = lost.Close(t.Context())
+	execute("DROP DATABASE preview WITH (FORCE)")
+	await("lost 0 true, postgres 0 false, ")
+	execute("CREATE DATABASE preview")
+
+	const settled = "lost 0 true, postgres 0 false, preview 0 false, "
+	await(settled)
+	for _, version := range []string{"b", "c"} {
+		change(fmt.Sprintf(file, version))
+		await(settled)
+	}
+}

@@ -1,0 +1,35 @@
+package httpserver
+
+import (
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+
+	toolkit "github.com/prometheus/exporter-toolkit/web"
+)
+
+// CheckWebConfig returns an error unless a server can start with the file. It opens no port.
+//
+// The toolkit's own check misses what only net/http refuses, such as cipher suites that HTTP/2 cannot use. So this one
+// also starts a server, on a listener that is already closed.
+func CheckWebConfig(path string) error {
+	if err := toolkit.Validate(path); err != nil {
+		return err
+	}
+
+	server := &http.Server{} //nolint:gosec // It accepts no connection, so it needs no timeouts.
+	err := toolkit.Serve(closedListener{}, server, &toolkit.FlagConfig{WebConfigFile: &path}, slog.New(slog.DiscardHandler))
+	if errors.Is(err, net.ErrClosed) {
+		return nil
+	}
+	return err
+}
+
+type closedListener struct{}
+
+func (closedListener) Accept() (net.Conn, error) { return nil, net.ErrClosed }
+
+func (closedListener) Close() error { return nil }
+
+func (closedListener) Addr() net.Addr { return &net.TCPAddr{} }
