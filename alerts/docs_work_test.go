@@ -67,6 +67,8 @@ func TestRuleOfTheManualFiresOnlyWhileWorkStandsStill(t *testing.T) {
 			// Neither another deployment nor other work changes the answer.
 			input(`plexsphere_background_leader{deployment="test"}`, always)
 			input(success+`{deployment="test",work="outbox"}`, works)
+			input(`plexsphere_background_leader{deployment="reports"}`, always)
+			input(success+`{deployment="reports",work="outbox"}`, never)
 			input(success+`{deployment="prod",work="frequent"}`, works)
 			input(success+`{deployment="prod",work="weekly"}`, never)
 
@@ -114,8 +116,9 @@ tests:
 
 func TestStepsOfTheManualRevealAWrongGaugeOfWork(t *testing.T) {
 	t.Parallel()
-	rule := manual.Block(t, "yaml", workStopped)
-	first := manual.Block(t, "promql", "leader_work_last_success_timestamp_seconds")
+	forEach := strings.NewReplacer(`deployment="prod"`, `deployment=~"right|typo|flat"`)
+	rule := forEach.Replace(manual.Block(t, "yaml", workStopped))
+	first := forEach.Replace(manual.Block(t, "promql", "leader_work_last_success_timestamp_seconds"))
 	second := strings.Replace(parseRules(t, rule)[0].Expr, "<=", ">", 1)
 
 	runTests(t, rule, fmt.Sprintf(`
