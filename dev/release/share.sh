@@ -14,4 +14,5 @@ cp dashboards/fleet.json dashboards/deployment.json "$share/dashboards"
 # The runbooks and what they link to keep their places, so that those links work without the repository.
 cp docs/runbooks/*.md "$share/docs/runbooks"
 cp docs/*.md "$share/docs"
+cp README.md CHANGELOG.md SECURITY.md "$share"
 cp examples/python/replica.py "$share/examples/python"

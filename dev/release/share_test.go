@@ -58,6 +58,15 @@ func TestPackagesHaveGetPagedAndItsFiles(t *testing.T) {
 	}
 }
 
+func TestPackagesHaveTheTopPagesThatTheManualLinksTo(t *testing.T) {
+	folder := share(t)
+	for _, name := range []string{"README.md", "CHANGELOG.md", "SECURITY.md"} {
+		if _, err := os.Stat(filepath.Join(folder, name)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestPackagesHaveEachRunbookAndWhatItLinksTo(t *testing.T) {
 	runbooks, err := filepath.Glob("../../docs/runbooks/*")
 	if err != nil || len(runbooks) == 0 {
