@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/plexsphere/leader-exporter/internal/cli"
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
@@ -100,7 +101,7 @@ func TestHelpListsOnlyTheGlobalFlagsOfItsCommand(t *testing.T) {
 	}
 
 	root := new(program).newRoot(t.Context())
-	all := globals("\nGlobal flags:\n" + root.PersistentFlags().FlagUsages())
+	all := globals("\nGlobal flags:\n" + cli.FlagUsages(root.PersistentFlags(), 0))
 	want := map[string]string{
 		"": all, "serve": all, "doctor": "", "completion": "", "rules": "config.file", "terms": "history.path",
 		"locks": "config.file poll.timeout",

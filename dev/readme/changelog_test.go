@@ -12,7 +12,8 @@ func TestFirstNotesHaveTheDownloadsButNoUpgradeStep(t *testing.T) {
 	notes, steps, _ := strings.Cut(documents(t)["CHANGELOG.md"], "\n## "+untagged)
 	_, first, _ := strings.CutLast(notes, "\n## ")
 
-	if strings.Contains(first, "[CHANGE]") || !strings.Contains(first, "SHA256SUMS") || !strings.Contains(steps, "[CHANGE]") {
+	if strings.Contains(first, "[CHANGE]") || !strings.Contains(first, "SHA256SUMS") ||
+		!strings.Contains(steps, "[CHANGE]") {
 		t.Errorf("want the downloads, and the upgrade steps only under %q, but the first notes are\n%s", untagged, first)
 	}
 }
@@ -20,7 +21,8 @@ func TestFirstNotesHaveTheDownloadsButNoUpgradeStep(t *testing.T) {
 func TestChangelogsHaveSectionsOnlyForTaggedVersions(t *testing.T) {
 	texts := documents(t)
 	for name, valid := range map[string]*regexp.Regexp{
-		"CHANGELOG.md":                regexp.MustCompile(`^(\[Unreleased\]|\[\d+\.\d+\.\d+\S*\] - \d{4}-\d\d-\d\d|` + untagged + `)$`),
+		"CHANGELOG.md": regexp.MustCompile(
+			`^(\[Unreleased\]|\[\d+\.\d+\.\d+\S*\] - \d{4}-\d\d-\d\d|` + untagged + `)$`),
 		"grafana-plugin/CHANGELOG.md": regexp.MustCompile(`^(Unreleased|\d+\.\d+\.\d+\S*)$`),
 	} {
 		all := sections(texts[name])

@@ -210,7 +210,8 @@ func TestEndOfHungTransactionRacesWithCommit(t *testing.T) {
 	term = termctx.With(term, &quick)
 
 	// The commit is slow, so that the end would often fall into it.
-	execute(t, db, `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.003); RETURN NULL; END';
+	execute(t, db, `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN PERFORM pg_sleep(0.003); RETURN NULL; END';
 		CREATE CONSTRAINT TRIGGER slow AFTER UPDATE ON work INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()`)
 	pool := db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = 2 })
 

@@ -87,7 +87,8 @@ func (g *stage) start(t *testing.T, program string, targets []string) {
 	address, err := freeport.Address()
 	must(t, err)
 
-	g.file = newFile(t, fmt.Sprintf("{check_interval: %s, targets: [%s]}", storyCheckInterval, strings.Join(targets, ", ")))
+	g.file = newFile(t,
+		fmt.Sprintf("{check_interval: %s, targets: [%s]}", storyCheckInterval, strings.Join(targets, ", ")))
 	g.command = []string{
 		program, "--config.file=" + g.file, "--poll.interval=500ms", "--poll.max-duty-cycle=1", "--web.enable-lifecycle",
 		"--web.listen-address=" + address, "--history.path=" + filepath.Join(t.TempDir(), "history"),

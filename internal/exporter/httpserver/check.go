@@ -19,7 +19,8 @@ func CheckWebConfig(path string) error {
 	}
 
 	server := &http.Server{} //nolint:gosec // It accepts no connection, so it needs no timeouts.
-	err := toolkit.Serve(closedListener{}, server, &toolkit.FlagConfig{WebConfigFile: &path}, slog.New(slog.DiscardHandler))
+	flags := &toolkit.FlagConfig{WebConfigFile: &path}
+	err := toolkit.Serve(closedListener{}, server, flags, slog.New(slog.DiscardHandler))
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
