@@ -59,7 +59,8 @@ func (a adviser) restartSilent(c *Card) string {
 	}
 
 	watch := "If " + holder + " belongs to another service, or if no work is due now, as between nightly runs, call " +
-		"its owner. Otherwise, watch it, because earlier log lines prove nothing: if it does background work right now, "
+		"its owner. Otherwise, watch it, because earlier log lines prove nothing: if it does background work right " +
+		"now, or its owner confirms that it sends no statements while it leads, "
 	restart := ". If it is your replica and leaves due work undone, restart " +
 		cmp.Or(deref(c.Holder.ApplicationName), "its program") + ", and end its session if that remains"
 
