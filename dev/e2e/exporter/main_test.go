@@ -79,3 +79,10 @@ func newFile(t *testing.T, content string) (path string) {
 	}
 	return path
 }
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

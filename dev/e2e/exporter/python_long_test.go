@@ -300,10 +300,3 @@ func (s *pythonService) awaitPage(t *testing.T, pattern string) {
 		return page.MatchString(s.pages.String()), s.pages.String()
 	})
 }
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
