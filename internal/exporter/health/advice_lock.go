@@ -51,7 +51,7 @@ func (a adviser) forFreeLock(c *Card) Advice {
 }
 
 // restartSilent says what to do about a silent holder. One that does not use the library may simply send no statements.
-// Switching the check off hides a frozen leader, so only work that happens now is a reason for that.
+// Switching the check off hides a frozen leader, so only work that happens now, or the owner's word, is a reason.
 func (a adviser) restartSilent(c *Card) string {
 	holder := c.Holder.Name()
 	if address := deref(c.Holder.ClientAddr); address != "" && holder == deref(c.Holder.ApplicationName) {
