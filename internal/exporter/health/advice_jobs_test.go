@@ -29,7 +29,8 @@ func TestStepNamesTheJobThatRanWhenTheLeaderStopped(t *testing.T) {
 		w.want("a", health.Bad, "Check that the replicas run", "!invoices", "!right database", "!which key")
 
 		w.Jobs[0].Jobs[0].IsCutShort = true
-		w.want("a", health.Bad, "The job invoices was running when api-1 stopped leading", "leader-exporter jobs --datname=db")
+		w.want("a", health.Bad, "The job invoices was running when api-1 stopped leading",
+			"leader-exporter jobs --datname=db")
 		w.want("a", health.Bad, "pause that job even if the log has no error", "ends after a day", "jobs resume")
 		w.Jobs[0].Jobs[0].State = jobtable.Paused
 		w.want("a", health.Bad, "!invoices")
