@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/guardtx"
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
@@ -68,4 +71,43 @@ func openConnections(t *testing.T, pool *pgxpool.Pool, n int) {
 		}
 		defer conn.Release() //nolint:gocritic // The pool opens another connection only while these are in use.
 	}
+}
+
+// R34: The elector opens one connection at a time to end sessions. A call that waits for its turn can give up.
+func TestSessionsAreEndedOnOneConnectionOutsideThePool(t *testing.T) {
+	t.Parallel()
+	db := pgtest.Database(t)
+	var logins atomic.Int64
+	_, term := leadOn(t, db, db.Pool(t, func(c *pgxpool.Config) {
+		c.BeforeConnect = func(ctx context.Context, _ *pgx.ConnConfig) error {
+			if termctx.From(ctx) != nil { // The election's own logins belong to no term.
+				logins.Add(1)
+			}
+			return nil
+		}
+	}))
+	send := termctx.From(term).SendOutsidePool
+
+	blocker := db.Connect(t)
+	if _, err := blocker.Exec(t.Context(), "BEGIN; LOCK work"); err != nil {
+		t.Fatal(err)
+	}
+	var calls sync.WaitGroup
+	for range 3 {
+		calls.Go(func() {
+			if err := send(term, "SELECT FROM public.work"); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	await(t, db, "SELECT count(*) > 0 FROM pg_locks WHERE relation = 'work'::regclass AND NOT granted")
+
+	limited, cancel := context.WithTimeout(term, 100*time.Millisecond)
+	defer cancel()
+	if err := send(limited, "SELECT 1"); !errors.Is(err, context.DeadlineExceeded) || logins.Load() != 1 {
+		t.Errorf("a further call returns %v, after %d logins", err, logins.Load())
+	}
+
+	_ = blocker.Close(t.Context())
+	calls.Wait()
 }
