@@ -114,10 +114,13 @@ func (r *resultRecord) end(result error) {
 	r.job.endedAttempt = r.id
 }
 
-// limitWait gives up the record when its time after the end of the term is over.
+// limitWait gives up the record when its time after the end of the term is over. It returns when the record has ended.
 func (r *resultRecord) limitWait() {
 	remaining := recordWithin - time.Since(r.termEnded())
-	time.AfterFunc(max(remaining, time.Second), r.cancel)
+	limit := time.AfterFunc(max(remaining, time.Second), r.cancel)
+	defer limit.Stop()
+
+	<-r.ctx.Done()
 }
 
 // settle stops watching the term, and returns how the attempt has ended. If the term is over, it first resigns, or

@@ -5,7 +5,6 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -30,7 +29,10 @@ type wait struct {
 	term     *termctx.Term
 	begin    time.Time
 	patience time.Duration
-	isOver   atomic.Bool
+
+	mu     sync.Mutex // guards the fields below
+	timer  *time.Timer
+	isOver bool
 }
 
 // WarnOfWait logs that work waits for a connection, unless stop is called within a check interval. One line covers all
@@ -39,31 +41,40 @@ type wait struct {
 func WarnOfWait(ctx context.Context, db lender) (stop func()) {
 	term := cmp.Or(termctx.From(ctx), &termctx.Term{}) // A boot pass or a standby has no term.
 	w := &wait{db: db, term: term, begin: time.Now(), patience: cmp.Or(term.Interval, defaultPatience)}
-	timer := w.checkLater(ctx)
 
-	return func() {
-		w.isOver.Store(true) // This also ends the later checks, which have timers of their own.
-		timer.Stop()
-	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.timer = time.AfterFunc(w.patience, func() {
+		if w.isToBeLogged() {
+			w.log(ctx)
+		}
+	})
+	return w.end
 }
 
-func (w *wait) checkLater(ctx context.Context) *time.Timer {
-	return time.AfterFunc(w.patience, func() { w.check(ctx) })
+func (w *wait) end() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.isOver = true
+	w.timer.Stop()
 }
 
-// check logs the wait if it still lasts, and if the pool's warnings allow it.
-func (w *wait) check(ctx context.Context) {
-	if w.isOver.Load() {
-		return
+// isToBeLogged reports whether the wait still lasts, and the pool's warnings allow a line. If they will allow one
+// later, it sets the timer again.
+func (w *wait) isToBeLogged() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if w.isOver {
+		return false
 	}
 
-	switch w.claimWarning() {
-	case warnNow:
-		w.log(ctx)
-	case warnLater:
-		w.checkLater(ctx)
-	case alreadyWarned:
+	turn := w.claimWarning()
+	if turn == warnLater {
+		w.timer.Reset(w.patience)
 	}
+	return turn == warnNow
 }
 
 func (w *wait) claimWarning() warningTurn {
