@@ -80,7 +80,8 @@ func TestHangingPassIsLoggedOnce(t *testing.T) {
 				}
 				synctest.Sleep(time.Millisecond)
 				synctest.Sleep(48 * time.Hour)
-				want := "WARN background loop tick is still running loop=sweep after=" + after.String()
+				want := "WARN background loop tick is still running loop=sweep after=" + after.String() +
+					" hint=if it hangs, give it a Timeout, and pass its context to every query and request"
 				if lines := r.logs.With("tick"); len(lines) != 1 || lines[0] != want {
 					t.Errorf("log %q, want %q", lines, want)
 				}

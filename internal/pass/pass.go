@@ -65,9 +65,14 @@ func (r Runner) warnIfSlow(ctx context.Context) *time.Timer {
 	patience := min(max(r.Every, minPatience), maxPatience)
 	patience = max(patience, r.Timeout)
 
+	hint := "if it hangs, pass its context to every query and request"
+	if r.Timeout <= 0 {
+		hint = "if it hangs, give it a Timeout, and pass its context to every query and request"
+	}
+
 	return time.AfterFunc(patience, func() {
 		r.Logger.WarnContext(ctx, "background loop tick is still running", slog.String("loop", r.loop),
-			slog.Duration("after", patience))
+			slog.Duration("after", patience), slog.String("hint", hint))
 	})
 }
 

@@ -6,13 +6,16 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
 // A Timeout says that healthy work can take that long, so only a pass that outlasts it may hang.
 func TestPassIsNotLoggedAsSlowWithinItsTimeout(t *testing.T) {
 	for takes, want := range map[time.Duration][]string{
 		59 * time.Minute: nil,
-		61 * time.Minute: {"WARN background loop tick is still running loop=sweep after=1h0m0s"},
+		61 * time.Minute: {"WARN background loop tick is still running loop=sweep after=1h0m0s " +
+			"hint=if it hangs, pass its context to every query and request"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t)
@@ -29,5 +32,20 @@ func TestPassIsNotLoggedAsSlowWithinItsTimeout(t *testing.T) {
 				t.Errorf("a pass of %v: error %v, log %q; want %q", takes, err, got, want)
 			}
 		})
+	}
+}
+
+// R45: A transaction that begins late in a pass still gets the whole Timeout as its wait.
+func TestContextOfAPassTellsItsTimeout(t *testing.T) {
+	runner := newRig(t).runner()
+	runner.Timeout = time.Hour
+
+	var got time.Duration
+	_, err := runner.Call(t.Context(), func(ctx context.Context) error {
+		got = termctx.TimeoutOf(ctx)
+		return nil
+	})
+	if err != nil || got != time.Hour {
+		t.Errorf("the context has a Timeout of %v; %v", got, err)
 	}
 }
