@@ -17,6 +17,7 @@ func TestNewestVersionOfTLSAppliesToEachHost(t *testing.T) {
 		{"", "", 0},
 		{"tlsv1.2", "", tls.VersionTLS12},
 		{"", "ssl_max_protocol_version=TLSv1.2 ssl_min_protocol_version=TLSv1", tls.VersionTLS12},
+		{"", "ssl_max_protocol_version=TLSv1.3 ssl_min_protocol_version=TLSv1.3", tls.VersionTLS13},
 		{"TLSv1.1", "ssl_max_protocol_version=TLSv1.3", tls.VersionTLS13},
 		{"TLSv1.2", "ssl_max_protocol_version=''", 0},
 	} {
