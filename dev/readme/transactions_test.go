@@ -15,6 +15,7 @@ import (
 	"gorm.io/driver/postgres"
 	"gorm.io/gorm"
 
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -37,6 +38,7 @@ func TestTransactionsOfTheManualAtTheEndOfTheirTerm(t *testing.T) {
 	for name, sample := range map[string]transaction{"sql": expire, "GORM": withGORM} {
 		t.Run(name+" stops waiting for a connection", sample.testStopsWaitingForAConnection)
 		t.Run(name+" stops its statement", sample.testStopsItsStatement)
+		t.Run(name+" frees its row while it hangs", sample.testFreesItsRowWhileItHangs)
 		t.Run(name+" finishes its commit", sample.testFinishesItsCommit)
 	}
 }
@@ -68,6 +70,52 @@ func (sample transaction) testStopsItsStatement(t *testing.T) {
 	if err := result(); !errors.Is(err, context.Canceled) {
 		t.Errorf("the sample returns %v, want a cancellation", err)
 	}
+}
+
+func (sample transaction) testFreesItsRowWhileItHangs(t *testing.T) {
+	term, db, stepDown := startTerm(t)
+	freeRows := func(want int) {
+		pgtest.Eventually(t, maxWait, fmt.Sprint(want, " rows are free"), func() (bool, string) {
+			var free int
+			err := db.QueryRowContext(t.Context(),
+				`SELECT count(*) FROM (SELECT FROM sessions FOR UPDATE SKIP LOCKED) AS free`).Scan(&free)
+			return err == nil && free == want, fmt.Sprint(free, err)
+		})
+	}
+
+	hang, goOn := context.WithCancel(t.Context())
+	defer goOn()
+	hanging := hangsAtGuard{term, make(chan struct{}, 1), hang.Done()}
+	result := sample.start(hanging, t, db)
+	<-hanging.began
+	freeRows(0)
+	stepDown()
+	freeRows(1)
+
+	goOn()
+	if err := result(); !errors.Is(err, leader.ErrLeadershipLost) {
+		t.Errorf("the sample returns %v, want ErrLeadershipLost", err)
+	}
+	freeRows(1)
+}
+
+// hangsAtGuard stops a sample outside the database, when its guard looks for the term.
+type hangsAtGuard struct {
+	context.Context //nolint:containedctx // It is a context itself.
+	began           chan struct{}
+	goOn            <-chan struct{}
+}
+
+func (c hangsAtGuard) Value(key any) any {
+	value := c.Context.Value(key)
+	if _, isTerm := value.(*termctx.Term); isTerm {
+		select {
+		case c.began <- struct{}{}:
+		default:
+		}
+		<-c.goOn
+	}
+	return value
 }
 
 // The commit outlasts the term, as it would with a slow synchronous standby.
