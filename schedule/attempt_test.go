@@ -119,8 +119,9 @@ func TestOnlyLostTermsInterruptAJob(t *testing.T) {
 	}
 	j := awaitJob(t, db, "invoices", inState(jobtable.Failing))
 	r.awaitLog(t, keepsBeingInterrupted)
+	warnings := r.logs.With(keepsBeingInterrupted + ", so it may crash its process loop=invoices due=")
 	if !strings.HasPrefix(j.Error, "2 attempts in a row were interrupted") ||
-		len(r.logs.With(keepsBeingInterrupted+", so it may crash its process loop=invoices times=2")) != 1 {
+		len(warnings) != 1 || !strings.Contains(warnings[0], " times=2 ") {
 		t.Errorf("%+v; log %q", j, r.logs.With(""))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 )
 
 // An attempt without an end was interrupted: its process has crashed, or its replica has lost the lock. Nothing says
@@ -26,8 +27,8 @@ func (j *Job) holdBack(term context.Context, a attempt, now time.Time) time.Dura
 	if !a.id.is(j.warnedAttempt) {
 		j.warnedAttempt = a.id
 		j.runner.Logger.WarnContext(term, "background job keeps being interrupted, so it may crash its process",
-			slog.String("loop", j.config.Name), slog.Int("times", a.interruptions), slog.String("replica", a.replica),
-			slog.Duration("retry_in", delay))
+			slog.String("loop", j.config.Name), termctx.Due(term), slog.Int("times", a.interruptions),
+			slog.String("replica", a.replica), slog.Duration("retry_in", delay))
 	}
 	return delay
 }

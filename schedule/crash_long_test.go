@@ -113,7 +113,7 @@ func TestLongJobThatCrashesItsProcessBacksOff(t *testing.T) {
 	}
 	for n := 2; now.Sub(begin) < 24*time.Hour && n <= 41; n++ {
 		var found []string
-		announcement := regexp.MustCompile(fmt.Sprintf(`loop=culprit times=%d .*retry_in=(\S+)\n`, n))
+		announcement := regexp.MustCompile(fmt.Sprintf(`loop=culprit due=.* times=%d .*retry_in=(\S+)\n`, n))
 		until("the next wait", func() bool { found = announcement.FindStringSubmatch(log.String()); return found != nil })
 		wait, _ := time.ParseDuration(found[1])
 		if wait > time.Minute {

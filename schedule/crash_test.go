@@ -32,8 +32,9 @@ func TestCrashWaitCountsFromTheStoredAttempt(t *testing.T) {
 	r.start(t, r.job(t, "served", insertRun), r.job(t, "ahead", insertRun),
 		r.job(t, "waits", func(context.Context, time.Time) error { calls.Add(1); return nil }))
 	await(t, db, "SELECT count(last_due) = 2 FROM plexsphere_schedule WHERE name <> 'waits'")
-	r.awaitLog(t, "loop=waits times=1000001")
-	if line := r.logs.With("loop=waits")[0]; !strings.Contains(line, "retry_in=40m") || calls.Load() > 0 {
+	r.awaitLog(t, "crash its process loop=waits")
+	line := r.logs.With("loop=waits")[0]
+	if !strings.Contains(line, "times=1000001 replica= retry_in=40m") || calls.Load() > 0 {
 		t.Errorf("%d calls; %s", calls.Load(), line)
 	}
 	if err := schedule.RunNow(t.Context(), pool, schedule.Ref{Name: "waits"}); err != nil {

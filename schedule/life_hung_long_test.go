@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/plexsphere/leader-exporter/internal/jobtable"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
@@ -39,4 +40,29 @@ func TestLongHungRunLosesItsTransactionAMinuteAfterAStop(t *testing.T) {
 		t.Errorf("the transaction was ended after %v", waited)
 	}
 	r.awaitLog(t, "background transaction is rolled back")
+}
+
+// S13: A function gets a minute after its Timeout before the leader records its hang.
+func TestLongHangIsRecordedAMinuteAfterTheTimeout(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	r := newReplica(t, db.Pool(t), "", "@yearly")
+	r.Timeout = time.Second
+
+	started := time.Now()
+	r.run(t, func(context.Context, time.Time) error {
+		<-t.Context().Done()
+		return nil
+	})
+
+	conn := db.Connect(t)
+	pgtest.Eventually(t, time.Minute+maxWait, "the hang is recorded", func() (hasError bool, _ string) {
+		err := conn.QueryRow(t.Context(), "SELECT error <> '' FROM plexsphere_schedule_attempts").Scan(&hasError)
+		return hasError, fmt.Sprint(err)
+	})
+	if waited := time.Since(started); waited < time.Minute+r.Timeout {
+		t.Errorf("the hang was recorded after %v", waited)
+	}
+	awaitJob(t, db, "invoices", inState(jobtable.Overdue))
 }

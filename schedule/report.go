@@ -131,7 +131,7 @@ func (j *Job) reportNoRepeat(term context.Context, r row) {
 // reportSecondLateNil warns of a run that counts as done, although the end of a term may have cut it short twice.
 func (j *Job) reportSecondLateNil(term context.Context, r row) {
 	j.runner.Logger.WarnContext(term, "background job may be unfinished, but this replica does not repeat it again",
-		slog.String("loop", j.config.Name), slog.Time("due", r.due),
+		slog.String("loop", j.config.Name), slog.Time("due", j.dueInZone(r)),
 		slog.String("hint", "it has twice returned nil after its term: return an error only if work remains, "+
 			"and let the retry skip finished work"))
 }
@@ -144,6 +144,6 @@ func (j *Job) reportProgress(term context.Context, r, next row) {
 	if missed := next.missed - r.missed; missed > 0 {
 		j.runner.Missed(missed)
 		j.runner.Logger.WarnContext(term, "background job made up for missed due times",
-			slog.String("loop", j.config.Name), slog.Time("due", next.lastDue), slog.Int64("missed", missed))
+			slog.String("loop", j.config.Name), slog.Time("due", j.dueInZone(r)), slog.Int64("missed", missed))
 	}
 }

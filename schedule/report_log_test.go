@@ -100,3 +100,40 @@ func TestEachCommandLogsOneLine(t *testing.T) {
 	r.awaitLines(t, runLine, 1)
 	r.awaitLines(t, commandLine, 1)
 }
+
+// S21: A search for a job and a due time finds each attempt that has failed.
+func TestWarningsOfARunNameItsDueTime(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	addDue(t, db, "@yearly", "invoices")
+	execute(t, db, "UPDATE plexsphere_schedule SET next_due = '2020-01-01 00:00Z'")
+	r := newReplica(t, db.Pool(t), "", "@yearly")
+	r.Timeout = time.Second
+
+	var err error
+	if r.Location, err = time.LoadLocation("Asia/Tokyo"); err != nil {
+		t.Fatal(err)
+	}
+
+	var calls atomic.Int64
+	hanging, answer := context.WithCancel(t.Context())
+	defer answer()
+	r.run(t, func(context.Context, pgx.Tx, time.Time) error {
+		if calls.Add(1) == 1 {
+			panic("no tax rate")
+		}
+		<-hanging.Done()
+		return nil
+	})
+	r.awaitLog(t, "is rolled back")
+	answer()
+
+	for _, message := range []string{"tick panicked", "is rolled back", "tick failed", "missed due times", "has run"} {
+		r.awaitLog(t, message)
+		for _, line := range r.logs.With(message) {
+			if !strings.Contains(line, " loop=invoices due=2020-01-01 09:00:00 +0900 JST") {
+				t.Errorf("no due time follows the name in %s", line)
+			}
+		}
+	}
+}

@@ -163,7 +163,7 @@ func (r *resultRecord) writeFailure(failure error) {
 	}
 
 	r.job.runner.Logger.WarnContext(r.term, "background job could not record its failure",
-		slog.String("loop", r.job.config.Name), slog.Any("error", err))
+		slog.String("loop", r.job.config.Name), termctx.Due(r.term), slog.Any("error", err))
 }
 
 // write runs a statement about the attempt, whose further arguments begin at $4.

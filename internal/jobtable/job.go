@@ -38,7 +38,7 @@ type Job struct {
 	IsRunning  bool
 	IsCutShort bool // The attempt for NextDue has no end, and its term is over.
 	IsLate     bool // Its State is OK, but it has been due for over a minute, and nobody runs it.
-	MayHang    bool // The run has lasted far beyond the following due time.
+	MayHang    bool // The run has lasted far beyond its Timeout, or beyond the following due time.
 	Began      time.Time
 	Took       time.Duration // It is zero if the attempt has no end.
 	Replica    string
@@ -95,7 +95,7 @@ func (j *Job) complete(a attempt, now time.Time) {
 	j.IsTooFar = j.isTooFar(now)
 	j.IsRunning = j.isUnfinished(a) && a.termGoesOn
 	j.IsCutShort = j.isUnfinished(a) && !a.termGoesOn
-	j.MayHang = j.IsRunning && j.runsTooLong(now)
+	j.MayHang = j.IsRunning && (j.hasOutlastedTimeout() || j.runsTooLong(now))
 	j.State = j.judge(a, now)
 	j.IsLate = j.State == OK && j.waited(a, now) > lateAfter
 }

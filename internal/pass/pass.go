@@ -72,7 +72,7 @@ func (r Runner) warnIfSlow(ctx context.Context) *time.Timer {
 
 	return time.AfterFunc(patience, func() {
 		r.Logger.WarnContext(ctx, "background loop tick is still running", slog.String("loop", r.loop),
-			slog.Duration("after", patience), slog.String("hint", hint))
+			termctx.Due(ctx), slog.Duration("after", patience), slog.String("hint", hint))
 	})
 }
 
@@ -85,7 +85,7 @@ func (r Runner) withTimeout(ctx context.Context) (context.Context, context.Cance
 
 // reportPanic logs the panic with its stack, and returns an error without the stack.
 func (r Runner) reportPanic(ctx context.Context, panicked *catch.Panic) error {
-	r.Logger.ErrorContext(ctx, "background loop tick panicked", slog.String("loop", r.loop),
+	r.Logger.ErrorContext(ctx, "background loop tick panicked", slog.String("loop", r.loop), termctx.Due(ctx),
 		slog.Any("panic", panicked.Value), slog.String("stack", string(panicked.Stack)))
 	return fmt.Errorf("plexsphere: background loop %q: tick panicked: %v", r.loop, panicked.Value)
 }
@@ -105,6 +105,7 @@ func (r Runner) End(ctx context.Context, took time.Duration, outcome Outcome, er
 	r.duration.WithLabelValues(r.loop).Observe(took.Seconds())
 
 	if err != nil && !outcome.IsLost() {
-		r.Logger.WarnContext(ctx, "background loop tick failed", slog.String("loop", r.loop), slog.Any("error", err))
+		r.Logger.WarnContext(ctx, "background loop tick failed", slog.String("loop", r.loop), termctx.Due(ctx),
+			slog.Any("error", err))
 	}
 }

@@ -66,6 +66,18 @@ func TestInterruptedJobIsBlamedOnlyIfTheNewLeaderHasNotBegunIt(t *testing.T) {
 	})
 }
 
+func TestStepForAHungJobNamesItsReplica(t *testing.T) {
+	inWorld(t, "a", func(w *world, _ ...*server) {
+		w.run(100, "api-1")
+		w.Jobs = []jobs.List{reading("a", jobtable.Overdue)}
+		w.Jobs[0].Jobs[0].Running = true
+		w.want("a", health.Bad, "job invoices waits for", "restart the replica api-1", "pause it first", "jobs resume")
+
+		w.run(2, "api-2") // That restart has happened, but the reading is older.
+		w.want("a", health.Bad, "Wait 20 seconds", "!restart")
+	})
+}
+
 func TestLeaderWhoseJobsCannotBeLookedForIsNotGreen(t *testing.T) {
 	inWorld(t, "a", func(w *world, s ...*server) {
 		w.run(5, "api-1")
