@@ -111,12 +111,8 @@ func (sess *session) nextReply() (reply, bool) {
 	}
 }
 
-// sleepUntil returns false if the session ends earlier. It starts no timer if the time has already come: the race
-// detector of Go 1.26.8 can crash if goroutines of one bubble use expired timers.
+// sleepUntil returns false if the session ends earlier.
 func (sess *session) sleepUntil(due time.Time) bool {
-	if !due.After(time.Now()) {
-		return true
-	}
 	timer := time.NewTimer(time.Until(due))
 	defer timer.Stop()
 	select {
