@@ -279,8 +279,8 @@ components:
         ongoing:
           type: boolean
           description: |
-            Whether this is the current term of a watched lock. If it is false and end is missing, the lock is no longer
-            watched, or has another cluster or key now, and the end of the term is unknown.
+            Whether this is the current term of a watched lock. If it is false and end is missing, the end of the term is
+            unknown: its server is a standby now, or the lock is no longer watched, or has another cluster or key.
         gaps:
           description: |
             Up to ten periods in which the holder is not known to have led, and up to ten between this term and the

@@ -66,7 +66,7 @@ func TestStatusPageShowsJobs(t *testing.T) {
 	}
 }
 
-func TestStatusPageFitsAPhoneWhileAJobRuns(t *testing.T) {
+func TestStatusPageFitsEachWidthWhileAJobRuns(t *testing.T) {
 	db := pgtest.Database(t)
 	storeJobs(t, db)
 	elector, _ := startReplica(t, db, "api-7d9f-x2x")
@@ -86,5 +86,13 @@ func TestStatusPageFitsAPhoneWhileAJobRuns(t *testing.T) {
 	b.awaitText(t, ".lock .jobs", "after this run")
 	if width := eval[int](t, b, `document.documentElement.scrollWidth`); width > 320 {
 		t.Errorf("the page is %d pixels wide on a phone with 320", width)
+	}
+
+	for width := int64(320); width <= 1000; width += 25 {
+		b.resize(t, width)
+		if excess := eval[float64](t, b, `document.querySelector(".jobs table").getBoundingClientRect().right -
+			document.querySelector(".jobs").getBoundingClientRect().right`); excess > 1 {
+			t.Errorf("at %d pixels, the table leaves its card by %.0f", width, excess)
+		}
 	}
 }

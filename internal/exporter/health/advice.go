@@ -65,10 +65,11 @@ func (a adviser) forCard(c *Card) Advice {
 	case c.hasSeveralPrimaries() && (c.HasLeader() || c.isOnOldPrimary()):
 		return forSeveralPrimaries(c)
 	case c.isOnOldPrimary():
+		server := strings.TrimSpace("the server " + c.state.Timeline.ServerAddr) // A Unix socket has no address.
 		return Advice{
 			Text: "Leave the replicas running, and ask your failover tool which server is the primary. If it has chosen " +
-				"a newer one that runs, have your DBA stop this one, but keep its data. Otherwise, stop nothing, and call " +
-				"your DBA",
+				"a newer one that runs, have your DBA stop " + server + " of target " + c.Target + ", but keep its data. " +
+				"Otherwise, stop nothing, and call your DBA",
 			Runbook: runbookOldPrimary,
 		}
 	case !c.HasLeader():

@@ -31,7 +31,8 @@ func TestStepNamesTheJobThatRanWhenTheLeaderStopped(t *testing.T) {
 		w.Jobs[0].Jobs[0].IsCutShort = true
 		w.want("a", health.Bad, "The job invoices was running when api-1 stopped leading",
 			"leader-exporter jobs --datname=db")
-		w.want("a", health.Bad, "pause that job even if the log has no error", "ends after a day", "jobs resume")
+		w.want("a", health.Bad, "pause that job even if the log has no error", "ends after a day", "jobs resume",
+			"another cause, so resume that job")
 		w.Jobs[0].Jobs[0].State = jobtable.Paused
 		w.want("a", health.Bad, "!invoices")
 	})
@@ -106,7 +107,10 @@ func TestLeaderWhoseJobsCannotBeReadIsNotGreen(t *testing.T) {
 		w.want("a", health.Good)
 
 		problem.HasTable = true
-		w.want("a", health.Unsure, grant+";", "!jobs: none")
+		w.want("a", health.Unsure, grant+";", "owner of the tables", "!jobs: none")
+		problem.Schema = "" // It may no longer connect.
+		w.want("a", health.Unsure, grant+";", "owner of the database")
+		problem.Schema = "billing"
 		w.ConfigFile = "/etc/exporter.yml"
 		w.want("a", health.Unsure, grant+";", `If it has none, set "jobs: none"`)
 		s[0].target.HasJobsKey = true

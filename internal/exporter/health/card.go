@@ -62,8 +62,9 @@ func newCards(views []*View) (cards []*Card, standbys []*View) {
 	for _, c := range cards {
 		if c.IsFree() || c.isDown() {
 			e := c.election()
-			e.datname = c.lastDatname
-			c.ledOn = leaders[e]
+			for _, e.datname = range c.ownDatnames() {
+				c.ledOn = cmp.Or(c.ledOn, leaders[e])
+			}
 		}
 	}
 

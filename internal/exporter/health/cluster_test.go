@@ -9,6 +9,7 @@ import (
 
 	"github.com/plexsphere/leader-exporter/internal/exporter/health"
 	"github.com/plexsphere/leader-exporter/internal/exporter/history"
+	"github.com/plexsphere/leader-exporter/internal/exporter/status"
 )
 
 func TestOldPrimaryIsRedForAsLongAsItsAlertFires(t *testing.T) {
@@ -230,4 +231,56 @@ func TestDeadTargetsCostLinearTime(t *testing.T) {
 			t.Errorf("one database: %v; 4 targets cost %d queries, and 40 cost %d", shareDatabase, few, many)
 		}
 	}
+}
+
+func TestCardOfADeadTargetNamesOnlyALeaderOfItsDatabases(t *testing.T) {
+	for databases, want := range map[string]string{
+		"db ledger":   "",
+		"db shop":     "api-2 leads on target b, in database shop",
+		"db ledger *": "api-2 leads on target b, in database shop",
+	} {
+		inWorld(t, "a b", func(w *world, s ...*server) {
+			s[1].Server = s[0].Server
+			s[1].datname = "shop"
+			s[0].target.Labels = nil
+			s[1].target.Labels = nil
+			s[0].target.Locks[0].Databases = strings.Fields(databases)
+			w.run(5, "api-1", "api-2")
+			w.run(5, down, "api-2")
+
+			if got := w.card("a").Headline.Instead; got != want {
+				t.Errorf("for %s, the card says %q, want %q", databases, got, want)
+			}
+			if got := w.report().Summary; strings.Count(strings.ToLower(got), "target a") != 1 {
+				t.Errorf("for %s, the heading is %q", databases, got)
+			}
+		})
+	}
+}
+
+func TestStepNamesTheOldPrimaryOfATargetForBothServers(t *testing.T) {
+	inWorld(t, "a", func(w *world, s ...*server) {
+		s[0].timeline = 2
+		w.run(5, "api-2")
+		s[0].timeline = 1
+		w.run(5, "api-1")
+		w.want("a", health.Bad, "stop the server of target a")
+
+		s[0].snapshot.Locks[0].Timeline.ServerAddr = "10.0.0.1:5432"
+		w.want("a", health.Bad, "stop the server 10.0.0.1:5432 of target a")
+	})
+}
+
+func TestStandbyHasNoOngoingTerm(t *testing.T) {
+	inWorld(t, "a b", func(w *world, _ ...*server) {
+		w.run(5, "api-1", standby)
+		w.run(5, down, "api-2")
+		w.run(5, standby, "api-2")
+
+		page, err := w.store.Terms(history.Query{})
+		terms := status.CurrentTerms(w.Targets).Convert(page).Terms
+		if err != nil || len(terms) != 2 || !terms[0].Ongoing || terms[1].Ongoing {
+			t.Errorf("want only the newer of two terms to be ongoing: %+v, %v", terms, err)
+		}
+	})
 }

@@ -116,7 +116,11 @@ func unknownHeadline(c *Card) Headline {
 		if c.lastDatname == "" {
 			h.Instead += ", in database " + c.ledOn.Datname
 		}
+
 		h.trouble = "cannot query target " + c.Target
+		if c.Deployment() == "" { // The heading then begins with the target.
+			h.trouble = "cannot be queried"
+		}
 	}
 
 	if c.isDown() && !c.snapshot.LastSuccess.IsZero() {

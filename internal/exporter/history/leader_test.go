@@ -27,6 +27,7 @@ func wantLeader(t *testing.T, name string, want bool, record func(*history.Store
 		"store": s.HadLeader, "restarted store": restarted.HadLeader, "file": file.HadLeader,
 	} {
 		same(t, name+": "+source, hadLeader("eu", "plexsphere", "background-leader", 0), want)
+		same(t, name+": any target of the "+source, hadLeader(history.AnyTarget, "plexsphere", "background-leader", 0), want)
 		same(t, name+": another cluster of the "+source, hadLeader("eu", "plexsphere", "background-leader", 1), false)
 		same(t, name+": another database of the "+source, hadLeader("eu", "other", "background-leader", 0), false)
 	}

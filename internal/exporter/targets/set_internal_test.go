@@ -362,3 +362,22 @@ func TestReloadMissesALostLeaderButNoneInARecreatedDatabase(t *testing.T) {
 		await(settled)
 	}
 }
+
+// A free lock in another cluster says nothing about the first one, to which the target may return.
+func TestReloadKeepsThePastLeaderOfAnotherCluster(t *testing.T) {
+	db := pgtest.Database(t)
+	s, _ := newTestSet(t, "", "targets: [{name: one, dsn: '"+db.DSN+"'}]", func() {})
+	r := s.running["one"]
+	pgtest.Eventually(t, patience, "the lock is known", func() (bool, string) {
+		return len(r.watcher.Snapshot().Locks) == 1, ""
+	})
+
+	lock := r.target.Locks[0]
+	here := lockwatch.Term{Datname: db.Name, Lock: lock.Name, Key: lock.Key, Server: r.watcher.Snapshot().Server}
+	elsewhere := here
+	elsewhere.Server.SystemIdentifier++
+
+	if kept := r.withoutRetired([]lockwatch.Term{here, elsewhere}); len(kept) != 1 || kept[0].Server != elsewhere.Server {
+		t.Errorf("the past leaders are %+v", kept)
+	}
+}
