@@ -85,7 +85,7 @@ func (c *jobsCommand) newCommand(use, short string, do func(context.Context) err
 		switch {
 		case err != nil:
 		case c.configCheck:
-			c.code = c.checkConfig()
+			c.code = c.checkConfig(ctx)
 		default:
 			c.code = c.execute(ctx, do)
 		}

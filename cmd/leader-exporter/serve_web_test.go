@@ -3,6 +3,7 @@ package main
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -236,6 +237,69 @@ func TestWebConfigWithWhichNoServerStartsIsRefused(t *testing.T) {
 
 		if (code != exitOK) != isRefused || strings.Contains(stderr.String(), "--web.config.file") != isRefused {
 			t.Errorf("with %q, the check exits with %d: %s", more, code, &stderr)
+		}
+	}
+}
+
+func TestConfigCheckRefusesAClientCAWithoutACertificate(t *testing.T) {
+	cert, key, err := selfsigned.Certificate()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("LEADER_EXPORTER_DSN", "host=127.0.0.1")
+	block, _ := pem.Decode(cert)
+	file := func(content string) string { return "client_ca_file: " + string(newTestFile(t, content)) }
+
+	for _, c := range []struct {
+		policy, ca string
+		isRefused  bool
+	}{
+		{"RequireAndVerifyClientCert", file(""), true},
+		{"RequireAndVerifyClientCert", file(string(block.Bytes)), true},
+		{"RequireAndVerifyClientCert", file(string(key)), true},
+		{"RequireAndVerifyClientCert", "client_ca: ca.crt", true},
+		{"RequireAndVerifyClientCert", file(string(cert)), false},
+		{"RequireAndVerifyClientCert", "", false}, // The system's CAs apply.
+		{"VerifyClientCertIfGiven", file(""), false},
+		{"RequireAnyClientCert", file(""), false},
+	} {
+		web := newTestFile(t, fmt.Sprintf("tls_server_config: {cert_file: %s, key_file: %s, client_auth_type: %s, %s}\n",
+			newTestFile(t, string(cert)), newTestFile(t, string(key)), c.policy, c.ca))
+
+		var stderr strings.Builder
+		code := run(t.Context(), []string{"--config.check", "--web.config.file=" + string(web)}, io.Discard, &stderr)
+		if (code != exitOK) != c.isRefused || strings.Contains(stderr.String(), "client_ca_file") != c.isRefused {
+			t.Errorf("%+v: the check exits with %d: %s", c, code, &stderr)
+		}
+	}
+}
+
+func TestConfigCheckRefusesAddressesThatNoMachineHas(t *testing.T) {
+	t.Setenv("LEADER_EXPORTER_DSN", "host=127.0.0.1")
+	const listen, probe = "--web.listen-address", "--web.probe-address"
+
+	for flags, blamed := range map[string]string{
+		listen + "=18861":                           listen,
+		listen + "=:99999":                          listen,
+		listen + "=http://localhost:18861":          listen,
+		listen + "=vsock://:port":                   listen,
+		listen + "=:80 " + listen + "=0.0.0.0:http": listen,
+		probe + "=localhost":                        probe,
+		probe + "=:18861":                           probe,
+
+		listen + "=":                                    "",
+		listen + "=:0 " + probe + "=:0":                 "",
+		listen + "=vsock://:18861 " + probe + "=:18861": "",
+		listen + "=192.0.2.1:80 " + probe + "=[::1]:80": "",
+		listen + "=another-machine.invalid:18861":       "",
+		"--web.systemd-socket " + probe + "=:18861":     "",
+	} {
+		var stderr strings.Builder
+		code := run(t.Context(), strings.Fields("--config.check "+flags), io.Discard, &stderr)
+
+		isNamed := strings.HasPrefix(stderr.String(), "leader-exporter: "+blamed+"=")
+		if (code != exitOK) != (blamed != "") || isNamed != (blamed != "") {
+			t.Errorf("with %s, the check exits with %d: %s", flags, code, &stderr)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package httpserver
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net"
@@ -9,7 +11,7 @@ import (
 	toolkit "github.com/prometheus/exporter-toolkit/web"
 )
 
-// CheckWebConfig returns an error unless a server can start with the file. It opens no port.
+// CheckWebConfig returns an error unless a server can start with the file, and accept a client. It opens no port.
 //
 // The toolkit's own check misses what only net/http refuses, such as cipher suites that HTTP/2 cannot use. So this one
 // also starts a server, on a listener that is already closed.
@@ -21,10 +23,15 @@ func CheckWebConfig(path string) error {
 	server := &http.Server{} //nolint:gosec // It accepts no connection, so it needs no timeouts.
 	flags := &toolkit.FlagConfig{WebConfigFile: &path}
 	err := toolkit.Serve(closedListener{}, server, flags, slog.New(slog.DiscardHandler))
-	if errors.Is(err, net.ErrClosed) {
-		return nil
+	if !errors.Is(err, net.ErrClosed) {
+		return err
 	}
-	return err
+
+	c := server.TLSConfig
+	if c != nil && c.ClientAuth == tls.RequireAndVerifyClientCert && c.ClientCAs.Equal(x509.NewCertPool()) {
+		return errors.New("client_ca_file or client_ca has no certificate in PEM format, so no client could connect")
+	}
+	return nil
 }
 
 type closedListener struct{}
