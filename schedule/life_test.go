@@ -154,7 +154,7 @@ func TestFailedRunIsRetried(t *testing.T) {
 	})
 	await(t, db, "SELECT count(*) > 1 FROM runs")
 	r.stop()
-	for _, text := range []string{"no paper", "no ink", "Config.Timeout of 2s"} {
+	for _, text := range []string{"no paper", "no ink", "its Timeout of 2s"} {
 		r.awaitLog(t, text)
 	}
 	if !dues[0].Equal(dues[4]) || r.metric("ticks_total", "panic") != 2 || r.metric("ticks_total", "error") < 2 {

@@ -54,7 +54,7 @@ func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (Out
 	case err == nil:
 		return Succeeded, nil
 	case limited.Err() != nil && ctx.Err() == nil:
-		return Failed, fmt.Errorf("not finished within Config.Timeout of %v: %w", r.Timeout, err)
+		return Failed, fmt.Errorf("not finished within its Timeout of %v: %w", r.Timeout, err)
 	default:
 		return Failed, err
 	}
