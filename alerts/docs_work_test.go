@@ -11,6 +11,11 @@ import (
 
 const workStopped = "BackgroundLeaderWorkStopped"
 
+func workRuleForProd(t *testing.T) string {
+	t.Helper()
+	return strings.ReplaceAll(manual.Block(t, "yaml", workStopped), "YOUR-DEPLOYMENT", "prod")
+}
+
 // watchedReplica has the values of the two gauges, one for each minute.
 type watchedReplica struct{ leads, success string }
 
@@ -84,7 +89,7 @@ func TestRuleOfTheManualFiresOnlyWhileWorkStandsStill(t *testing.T) {
 				fmt.Fprintf(&test, "  - {expr: '%s', eval_time: %dm, exp_samples: [%s]}\n", firing, minute, want)
 			}
 
-			runTests(t, manual.Block(t, "yaml", workStopped), test.String())
+			runTests(t, workRuleForProd(t), test.String())
 		})
 	}
 }
@@ -94,7 +99,7 @@ func TestRuleOfTheManualRemembersADailyJobThroughOutages(t *testing.T) {
 	t.Parallel()
 	const night = " _x96 "
 	success := "0x11 3600x179" + night + strings.Repeat("0x191"+night, 3) + "0x11 349200x179"
-	rule := strings.ReplaceAll(manual.Block(t, "yaml", workStopped), "15m", "26h")
+	rule := strings.ReplaceAll(workRuleForProd(t), "15m", "26h")
 
 	runTests(t, rule, fmt.Sprintf(`
 rule_files: [%s]
@@ -116,7 +121,7 @@ tests:
 
 func TestStepsOfTheManualRevealAWrongGaugeOfWork(t *testing.T) {
 	t.Parallel()
-	forEach := strings.NewReplacer(`deployment="prod"`, `deployment=~"right|typo|flat"`)
+	forEach := strings.NewReplacer(`deployment="YOUR-DEPLOYMENT"`, `deployment=~"right|typo|flat"`)
 	rule := forEach.Replace(manual.Block(t, "yaml", workStopped))
 	first := forEach.Replace(manual.Block(t, "promql", "leader_work_last_success_timestamp_seconds"))
 	second := strings.Replace(parseRules(t, rule)[0].Expr, "<=", ">", 1)

@@ -35,6 +35,7 @@ func TestUsualStepsOfInstallShowTheLeader(t *testing.T) {
 
 	script := onTestServer(t, strings.Join(blocksOf(steps, "sh"), ""), db)
 	script = replace(t, script, "//leader-exporter:", "//"+role+":")
+	script = replace(t, script, `--history.path="$HOME`, `--history.path="`+t.TempDir())
 	env := append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0", "GOBIN="+t.TempDir(),
 		"LEADER_EXPORTER_WEB_LISTEN_ADDRESS="+address)
 	exporter := startTerminal(t, root, env, script)
