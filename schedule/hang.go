@@ -40,11 +40,14 @@ func (r *resultRecord) writeHang(running context.Context) {
 		"if it still hangs there, restart that replica, and pass the job's context to every query and request",
 		termctx.From(r.term).Replica, r.job.config.Timeout))
 
+	tries := time.NewTicker(r.job.hangsAfter)
+	defer tries.Stop()
+
 	for {
 		select {
 		case <-running.Done():
 			return
-		case <-time.After(r.job.hangsAfter):
+		case <-tries.C:
 		}
 
 		if r.write(r.job.bypass(), hangSQL, text) == nil { // The job's transaction may still use its slot.
