@@ -279,7 +279,7 @@ components:
         ongoing:
           type: boolean
           description: |
-            Whether this is the current term of a watched lock. If it is false and end is missing, the end of the term is
+            Whether this is the current term of a watched lock. If it is false and end is missing, the term's end is
             unknown: its server is a standby now, or the lock is no longer watched, or has another cluster or key.
         gaps:
           description: |

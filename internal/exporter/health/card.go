@@ -62,7 +62,8 @@ func newCards(views []*View) (cards []*Card, standbys []*View) {
 	for _, c := range cards {
 		if c.IsFree() || c.isDown() {
 			e := c.election()
-			for _, e.datname = range c.ownDatnames() {
+			for _, datname := range c.ownDatnames() {
+				e.datname = datname
 				c.ledOn = cmp.Or(c.ledOn, leaders[e])
 			}
 		}
