@@ -37,7 +37,8 @@ func (j *Job) call(term context.Context, record *resultRecord, work func(context
 // the error is stored, because nothing else would tell readers of the hang.
 func (r *resultRecord) writeHang(running context.Context) {
 	text := jobtable.Shorten(fmt.Sprintf("the run on replica %s went on for over a minute after its Timeout of %v: "+
-		"if it still hangs there, restart that replica, and pass the job's context to every query and request",
+		"if that run still hangs, and not in the database, restart its replica; "+
+		"pass the job's context to every query and request",
 		termctx.From(r.term).Replica, r.job.config.Timeout))
 
 	tries := time.NewTicker(r.job.hangsAfter)

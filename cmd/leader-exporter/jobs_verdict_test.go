@@ -221,8 +221,11 @@ func TestPageCommandAPIAndMetricsHaveOneVerdict(t *testing.T) {
 			}
 			e.awaitMatch(t, "/", `(?s)`+title+`.*`+card+`.*<tr class="`+row.color+`">.*<strong>`+row.state+`</strong>`)
 			if name == "hanging" || name == "hanging in a retry" {
-				wantJobs(t, exitOK, "if it hangs, restart the replica api-1", file)
-				wantJobs(t, exitFailed, "if it hangs, restart the replica api-1", file, "run", "invoices")
+				const repair = "if it hangs outside the database, restart the replica api-1"
+				wantJobs(t, exitOK, repair, file)
+				wantJobs(t, exitFailed, repair, file, "run", "invoices")
+				wantJobs(t, exitOK, "paused", file, "pause", "invoices")
+				wantJobs(t, exitOK, `paused until .*\n.*`+repair, file)
 			}
 		})
 	}

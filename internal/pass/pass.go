@@ -60,14 +60,14 @@ func (r Runner) Call(ctx context.Context, pass func(context.Context) error) (Out
 	}
 }
 
-// warnIfSlow logs that the pass may hang, unless the timer is stopped first. A pass within its Timeout is not slow.
+// warnIfSlow logs that the pass may hang, unless the timer is stopped first. A pass within its Timeout is not slow,
+// and one that outlasts it by minPatience always is.
 func (r Runner) warnIfSlow(ctx context.Context) *time.Timer {
 	patience := min(max(r.Every, minPatience), maxPatience)
-	patience = max(patience, r.Timeout)
-
-	hint := "if it hangs, pass its context to every query and request"
-	if r.Timeout <= 0 {
-		hint = "if it hangs, give it a Timeout, and pass its context to every query and request"
+	hint := "if it hangs, give it a Timeout, and pass its context to every query and request"
+	if r.Timeout > 0 {
+		patience = r.Timeout + min(max(patience-r.Timeout, 0), minPatience)
+		hint = "if it hangs, pass its context to every query and request"
 	}
 
 	return time.AfterFunc(patience, func() {

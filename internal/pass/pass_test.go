@@ -49,3 +49,21 @@ func TestContextOfAPassTellsItsTimeout(t *testing.T) {
 		t.Errorf("the context has a Timeout of %v; %v", got, err)
 	}
 }
+
+// A nightly job is overdue a minute after its Timeout, and its log must say so by then.
+func TestRarePassIsLoggedAsSlowAMinuteAfterItsTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		runner := r.runner()
+		runner.Every = 24 * time.Hour
+		runner.Timeout = 30 * time.Second
+
+		_, err := runner.Call(t.Context(), func(context.Context) error {
+			time.Sleep(2 * time.Minute)
+			return nil
+		})
+		if err != nil || len(r.logs.With("still running loop=sweep after=1m30s")) != 1 {
+			t.Errorf("error %v, log %q", err, r.logs.With(""))
+		}
+	})
+}

@@ -91,7 +91,8 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 		Printf(&details, "  paused until %s\n", Time(j.PausedUntil))
 	case j.IsLate:
 		Printf(&details, "  it is due, but no replica runs it: if \"leader-exporter check\" names a leader, read its log\n")
-	case j.MayHang:
+	}
+	if j.MayHang { // A pause does not end the run.
 		Printf(&details, "  %s\n", LongRun(j))
 	}
 	if j.Error != "" || !j.ErrorAt.IsZero() {
@@ -105,7 +106,8 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 
 // LongRun says what to do about a run that may hang.
 func LongRun(j jobtable.Job) string {
-	return fmt.Sprintf("has run since %s: if it hangs, restart the replica %s", Time(j.Began), j.Replica)
+	return fmt.Sprintf("has run since %s: if it hangs outside the database, restart the replica %s",
+		Time(j.Began), j.Replica)
 }
 
 // Time formats a time in UTC, to the second. It returns a dash for the zero time.

@@ -72,10 +72,25 @@ func TestStepForAHungJobNamesItsReplica(t *testing.T) {
 		w.run(100, "api-1")
 		w.Jobs = []jobs.List{reading("a", jobtable.Overdue)}
 		w.Jobs[0].Jobs[0].Running = true
-		w.want("a", health.Bad, "job invoices waits for", "restart the replica api-1", "pause it first", "jobs resume")
+		w.want("a", health.Bad, "job invoices waits for", "restart the replica api-1", "pause the job", "jobs resume")
 
 		w.run(2, "api-2") // That restart has happened, but the reading is older.
 		w.want("a", health.Bad, "Wait 20 seconds", "!restart")
+	})
+}
+
+func TestStepForAFailingJobNamesItsReplicaOnlyIfTheRetryMayHang(t *testing.T) {
+	inWorld(t, "a", func(w *world, _ ...*server) {
+		w.run(100, "api-1")
+		w.Jobs = []jobs.List{reading("a", jobtable.Failing)}
+		job := &w.Jobs[0].Jobs[0]
+		job.Running = true
+		job.LastAttemptAt = new(time.Now())
+
+		job.LastErrorAt = new(time.Now().Add(-time.Second))
+		w.want("a", health.Bad, "Fix the job invoices", "!restart")
+		job.LastErrorAt = job.LastAttemptAt
+		w.want("a", health.Bad, "Fix the job invoices", "restart the replica api-1")
 	})
 }
 
