@@ -32,7 +32,7 @@ func TestStepNamesTheJobThatRanWhenTheLeaderStopped(t *testing.T) {
 		w.want("a", health.Bad, "The job invoices was running when api-1 stopped leading",
 			"leader-exporter jobs --datname=db")
 		w.want("a", health.Bad, "pause that job even if the log has no error", "ends after a day", "jobs resume",
-			"another cause, so resume that job")
+			"another cause, so resume at once")
 		w.Jobs[0].Jobs[0].State = jobtable.Paused
 		w.want("a", health.Bad, "!invoices")
 	})
