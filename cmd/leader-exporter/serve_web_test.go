@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -278,14 +279,19 @@ func TestConfigCheckRefusesAddressesThatNoMachineHas(t *testing.T) {
 	t.Setenv("LEADER_EXPORTER_DSN", "host=127.0.0.1")
 	const listen, probe = "--web.listen-address", "--web.probe-address"
 
+	onLinux := map[string]string{"linux": probe}[runtime.GOOS]
+
 	for flags, blamed := range map[string]string{
-		listen + "=18861":                           listen,
-		listen + "=:99999":                          listen,
-		listen + "=http://localhost:18861":          listen,
-		listen + "=vsock://:port":                   listen,
-		listen + "=:80 " + listen + "=0.0.0.0:http": listen,
-		probe + "=localhost":                        probe,
-		probe + "=:18861":                           probe,
+		listen + "=[::1]:80 " + probe + "=[0::1]:80": probe,
+		probe + "=127.0.0.1:18861":                   onLinux,
+		listen + "=\t127.0.0.1:80":                   listen,
+		listen + "=18861":                            listen,
+		listen + "=:99999":                           listen,
+		listen + "=http://localhost:18861":           listen,
+		listen + "=vsock://:port":                    listen,
+		listen + "=:80 " + listen + "=0.0.0.0:http":  listen,
+		probe + "=localhost":                         probe,
+		probe + "=:18861":                            probe,
 
 		listen + "=":                                    "",
 		listen + "=:0 " + probe + "=:0":                 "",
@@ -295,7 +301,7 @@ func TestConfigCheckRefusesAddressesThatNoMachineHas(t *testing.T) {
 		"--web.systemd-socket " + probe + "=:18861":     "",
 	} {
 		var stderr strings.Builder
-		code := run(t.Context(), strings.Fields("--config.check "+flags), io.Discard, &stderr)
+		code := run(t.Context(), strings.Split("--config.check "+flags, " "), io.Discard, &stderr)
 
 		isNamed := strings.HasPrefix(stderr.String(), "leader-exporter: "+blamed+"=")
 		if (code != exitOK) != (blamed != "") || isNamed != (blamed != "") {

@@ -6,32 +6,43 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
-// endpoint is an address to listen on. Two servers cannot share one, unless its port is 0.
+// endpoint is an address to listen on.
 type endpoint struct {
+	flag    string // with its value
 	isVsock bool
 	host    string // empty for all addresses of the machine
 	port    uint64
 }
 
+// collides reports whether no machine can listen on both. Only Linux always refuses a port on one address if that port
+// is in use on all.
+func (e endpoint) collides(other endpoint) bool {
+	overlaps := e.host == other.host || runtime.GOOS == "linux" && (e.host == "" || other.host == "")
+	return e.port != 0 && e.port == other.port && e.isVsock == other.isVsock && overlaps
+}
+
 // CheckAddresses returns an error if no machine could listen on the addresses of the flags. It opens no port, and looks
 // up no host.
 func (f Flags) CheckAddresses(ctx context.Context) (failure error) {
-	usedBy := make(map[endpoint]string)
+	var used []endpoint
 	check := func(flag, address string) {
-		given := flag + "=" + address
 		e, err := parseEndpoint(ctx, address)
+		e.flag = flag + "=" + address
 
-		switch {
+		switch earlier := slices.IndexFunc(used, e.collides); {
 		case err != nil:
-			failure = errors.Join(failure, fmt.Errorf("%s: want an address such as :18861: %w", given, err))
-		case e.port != 0 && usedBy[e] != "":
-			failure = errors.Join(failure, fmt.Errorf("%s: %s already has that address", given, usedBy[e]))
+			failure = errors.Join(failure, fmt.Errorf("%s: want an address such as :18861: %w", e.flag, err))
+		case earlier >= 0:
+			failure = errors.Join(failure, fmt.Errorf("%s: %s already has that port", e.flag, used[earlier].flag))
 		default:
-			usedBy[e] = flag
+			used = append(used, e)
 		}
 	}
 
@@ -57,8 +68,14 @@ func parseEndpoint(ctx context.Context, address string) (endpoint, error) {
 	if err != nil {
 		return endpoint{}, err
 	}
-	if net.ParseIP(host).IsUnspecified() {
+
+	switch ip := net.ParseIP(host); {
+	case strings.ContainsFunc(host, unicode.IsSpace):
+		return endpoint{}, errors.New("the host has a space")
+	case ip.IsUnspecified():
 		host = ""
+	case ip != nil:
+		host = ip.String()
 	}
 
 	port, err := net.DefaultResolver.LookupPort(ctx, "tcp", service)
