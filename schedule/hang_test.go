@@ -187,7 +187,7 @@ func TestRecordOfAHangIsRepeated(t *testing.T) {
 }
 
 // S13: Neither a run within its Timeout nor one without a Timeout is said to hang.
-func TestLongRunIsNoHang(t *testing.T) {
+func TestSlowRunIsNoHang(t *testing.T) {
 	t.Parallel()
 	db := database(t)
 	store(t, db, "unlimited", "patient", "invoices")
