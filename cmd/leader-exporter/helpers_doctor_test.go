@@ -63,10 +63,14 @@ func startMonitoring(t *testing.T, isCut *atomic.Bool) (monitoring, *syncbuf.Buf
 		})
 	}
 
-	exporter := startExporter(t, "--config.file="+saveYAML(t, m.read(t, "exporter.yml")))
-	m["EXPORTER"] = gate(strings.TrimPrefix(exporter.url, "http://"))
-	another := startExporter(t, "--config.file="+saveYAML(t, m.read(t, "another-exporter.yml")))
-	m["ANOTHER_EXPORTER"] = strings.TrimPrefix(another.url, "http://")
+	// In this process, the race detector would make the exporters miss scrapes of one second on a busy machine.
+	program := rig.Commands(t) + "/leader-exporter"
+	serve := func(file string) (address string) {
+		return rig.Serve(t, exec.Command(program, "--config.file="+saveYAML(t, m.read(t, file)),
+			"--poll.interval=500ms", "--poll.max-duty-cycle=1")).Address
+	}
+	m["EXPORTER"] = gate(serve("exporter.yml"))
+	m["ANOTHER_EXPORTER"] = serve("another-exporter.yml")
 	m["OWN_RULES"] = saveYAML(t, m.read(t, "rules.yml"))
 	m["MANAGER"] = rig.Alertmanager(t, m.read(t, "alertmanager.yml")).Address
 	m["GATE"] = gate(m["MANAGER"])
