@@ -103,6 +103,7 @@ func TestPackagedExporterOnDebian(t *testing.T) {
 	m.testMistake(t)
 	m.testLatePassword(t)
 	m.testTakenPort(t)
+	m.testChangedFlag(t)
 	m.testUpgrade(t)
 	m.testRemoval(t)
 	m.testRPM(t)
@@ -193,6 +194,28 @@ func (m machine) testTakenPort(t *testing.T) {
 	wait(t, "another program uses the port", m.shows("/-/ready", "ready"))
 	m.run(t, "! systemctl start leader-exporter; systemctl stop other")
 	m.run(t, "until systemctl is-active --quiet leader-exporter; do sleep 0.1; done")
+}
+
+// The example in the unit protects the port, with the command that the manual gives after the edit.
+func (m machine) testChangedFlag(t *testing.T) {
+	const edit = "`sudo systemctl edit leader-exporter`"
+	_, page := manual.Page(t, edit)
+	apply := regexp.MustCompile(edit + "[^.`]*`sudo (.+?)`").FindStringSubmatch(page)
+	if apply == nil {
+		t.Fatal("the manual does not say how to apply the edit")
+	}
+
+	// These commands do what systemctl edit does, which needs a terminal.
+	const folder = "/etc/systemd/system/leader-exporter.service.d"
+	m.run(t, "mkdir "+folder+"; sed -n 's/^#   //p' /lib/systemd/system/leader-exporter.service >"+folder+"/override.conf")
+	m.run(t, "systemctl daemon-reload; systemctl reset-failed; "+apply[1])
+
+	const listensOnLoopback = "0100007F:49AD 00000000:0000 0A" // 127.0.0.1:18861
+	if sockets := m.run(t, "cat /proc/net/tcp"); !strings.Contains(sockets, listensOnLoopback) {
+		t.Errorf("after %s, the exporter does not listen on loopback alone:\n%s", apply[1], sockets)
+	}
+
+	m.run(t, "rm -r "+folder+"; systemctl daemon-reload")
 }
 
 // An upgrade keeps the edited configuration and the history. It restarts the exporter, unless that is disabled.
