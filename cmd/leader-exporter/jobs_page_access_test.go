@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"html"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -50,6 +51,13 @@ func TestPageSaysWhatHidesTheJobs(t *testing.T) {
 	e.awaitBody(t, "/", "<code>"+grant+"</code>")
 	execIn(t, db, grant)
 	e.awaitBody(t, "/", "Jobs: 1 failing, 1 paused, 1 ok")
+
+	// The command jobs cannot connect either, so the hint in the log must name the page alone.
+	execIn(t, db, "REVOKE CONNECT ON DATABASE app FROM monitor")
+	grant = e.awaitJobsProblem(t, "may not connect")
+	e.awaitLog(t, `hint="the status page shows the grant plainly"`)
+	e.awaitBody(t, "/", "<code>"+html.EscapeString(grant)+"</code>")
+	execIn(t, db, grant)
 
 	migration := db.Connect(t)
 	if _, err := migration.Exec(t.Context(), "BEGIN; LOCK billing.plexsphere_schedule"); err != nil {

@@ -101,7 +101,7 @@ func (r *Reader) logChanges() {
 		if p.isUnread() {
 			grant := jobtable.ForLog(p.Grant)
 			if grant != p.Grant {
-				logger = logger.With(slog.String("hint", "leader-exporter jobs or the status page prints the grant plainly"))
+				logger = logger.With(slog.String("hint", "the status page shows the grant plainly"))
 			}
 			logger.WarnContext(r.ctx, "cannot show the jobs", slog.String("grant", grant))
 		} else {
