@@ -94,6 +94,7 @@ func TestOpenPageLoadsTheFilesOfAnUpgradedExporter(t *testing.T) {
 
 // The exporter polls the database postgres, and may not connect to those of the replicas.
 func TestStepForADatabaseWithoutConnectEndsTheAlarm(t *testing.T) {
+	const offer = "jobs: none"
 	server := pgtest.Cluster(t, pgserver.Options{})
 	must(t, server.Exec(t.Context(), "postgres", "CREATE ROLE monitor LOGIN IN ROLE pg_read_all_stats"))
 	b := startBrowser(t)
@@ -113,11 +114,23 @@ func TestStepForADatabaseWithoutConnectEndsTheAlarm(t *testing.T) {
 			strings.Replace(server.DSN("postgres"), "postgres@", "monitor@", 1), name)))
 		b.open(t, e.url+"/")
 		b.awaitText(t, ".lock.unsure .advice", "GRANT CONNECT")
+		b.awaitText(t, ".lock.unsure .advice", offer)
 		grants := eval[[]string](t, b, `[...document.querySelectorAll(".advice code")].map((code) => code.innerText)`)
 
 		if name == "with_jobs" {
 			must(t, server.Exec(t.Context(), name, strings.Join(grants, "")))
 			b.awaitText(t, ".lock .jobs", "1 failing")
+
+			// The exporter has seen jobs, so it must not offer to stop watching them.
+			for _, lost := range [][2]string{
+				{"REVOKE SELECT ON plexsphere_schedule FROM monitor", "GRANT SELECT"}, {revoke, "GRANT CONNECT"},
+			} {
+				must(t, server.Exec(t.Context(), name, lost[0]))
+				b.awaitText(t, ".lock.unsure .advice", lost[1])
+				if step := eval[string](t, b, `document.querySelector(".advice").innerText`); strings.Contains(step, offer) {
+					t.Errorf("after %s, the step is %q", lost[0], step)
+				}
+			}
 			continue
 		}
 

@@ -63,6 +63,8 @@ type Problem struct {
 	Kind    Kind   `json:"-"`
 	// HasTable is true if the last look at the catalog has found tables of jobs in the database.
 	HasTable bool `json:"-"`
+	// HasSeenJobs is true if the exporter has ever read a job in the database.
+	HasSeenJobs bool `json:"-"`
 	// IsBlind is true if the exporter has never been able to look at that catalog.
 	IsBlind bool `json:"-"`
 	// ThenGrant is the SQL that must follow Grant if the database turns out to have jobs in the schema public.
