@@ -44,12 +44,12 @@ func main() {
 
 // payInterest commits only if this replica still leads.
 func payInterest(term context.Context, db *sql.DB) error {
-	// The end of term cancels BeginTx, but not the commit.
+	// The end of term rolls the transaction back, but does not cancel its commit.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(term))
 	defer cancel()
 	detach := context.AfterFunc(term, cancel)
+	defer detach()
 	tx, err := db.BeginTx(ctx, nil)
-	detach()
 	if err != nil {
 		return err
 	}
@@ -61,6 +61,9 @@ func payInterest(term context.Context, db *sql.DB) error {
 	}
 	if err := leader.GuardSQL(term, tx); err != nil {
 		return err
+	}
+	if !detach() {
+		return context.Canceled
 	}
 	return tx.Commit()
 }

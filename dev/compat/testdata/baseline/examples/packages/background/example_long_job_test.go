@@ -36,7 +36,7 @@ func runWithLongJob(sigterm context.Context, pool *pgxpool.Pool, mux *http.Serve
 	if err != nil {
 		return err
 	}
-	bg.Every("sweep", time.Minute, sweep)
+	bg.Every("sweep", time.Minute, sweep, background.Timeout(30*time.Second))
 
 	registry := prometheus.NewRegistry()
 	long, err := background.New(background.Config{Pool: pool, Election: "export", Registerer: registry, Drain: time.Hour})

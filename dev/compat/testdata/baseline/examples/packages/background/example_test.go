@@ -47,7 +47,7 @@ func ExampleNew() {
 		fmt.Println(err)
 		return
 	}
-	bg.CronTx("invoices", "0 3 * * *", writeInvoices)
+	bg.CronTx("invoices", "0 3 * * *", writeInvoices, background.Timeout(time.Hour))
 	fmt.Println(bg.Run(ctx))
 }
 

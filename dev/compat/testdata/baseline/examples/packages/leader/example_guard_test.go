@@ -2,6 +2,7 @@ package leader_test
 
 import (
 	"context"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,7 +16,9 @@ func ExampleBeginFunc() {
 	var elector *leader.Elector // created with leader.New
 	var pool *pgxpool.Pool
 
-	_, _ = elector.Do(context.Background(), func(term context.Context) error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute) // longer than any healthy run
+	defer cancel()
+	_, _ = elector.Do(ctx, func(term context.Context) error {
 		return leader.BeginFunc(term, pool, func(tx pgx.Tx) error {
 			_, err := tx.Exec(term, `UPDATE accounts SET balance = balance * 1.0001, charged = current_date
 				WHERE charged < current_date`)
