@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,21 +16,47 @@ const (
 	hasNameSQL = `SELECT EXISTS (SELECT FROM %s WHERE name OPERATOR(pg_catalog.=) $1)`
 )
 
-// countFrom returns the time after which a job without a row is first due. now is the database's time.
+// isNew reports whether this replica has never seen the job's row, in any table.
+func (j *Job) isNew() bool { return !j.sawRow.Load() && !j.sawOtherRow }
+
+// countFrom returns the time after which a job without a row is first due. The database's time was now when r was read.
 //
-// Until this replica has seen the row in any table, the job is new and counts from its creation. After that, the row
-// has vanished, and any due time until now may have run.
-func (j *Job) countFrom(now time.Time) time.Time {
-	if j.sawRow.Load() || j.sawOtherRow {
+// A new job counts from when this replica first led it. Until then, another leader may have done the same work under
+// another name, or with another scheduler. If the job is not new, its row has vanished, and any due time until now may
+// have run.
+func (j *Job) countFrom(r row, now time.Time) time.Time {
+	if !j.isNew() {
 		return now
 	}
-
-	// Only the job's age counts, because the replica's clock may differ from the database's.
-	return now.Add(-time.Since(j.created))
+	return byDatabase(j.firstLed, r, now)
 }
 
-// watchForRow looks for the row while the replica is a standby, until the replica has seen it or ctx ends. Afterwards,
-// nothing in the database would tell a row that has vanished from one that never existed.
+// byDatabase converts a time of the replica, whose clock may differ from the database's. A slow reading makes the
+// result too late, and never too early, which could repeat a run.
+func byDatabase(local time.Time, r row, now time.Time) time.Time {
+	return now.Add(local.Sub(r.askedAt))
+}
+
+// reportLeftOut warns once if a new job has had a due time between its creation and the first term of this replica.
+func (j *Job) reportLeftOut(term context.Context, r row, now time.Time) {
+	if j.warnedLeftOut || !j.isNew() {
+		return
+	}
+
+	due := j.calendar.Next(byDatabase(j.created, r, now))
+	if due.After(j.countFrom(r, now)) {
+		return
+	}
+
+	j.warnedLeftOut = true
+	j.runner.Logger.WarnContext(term, "background job is new, and leaves out a due time from before this replica led",
+		slog.String("loop", j.config.Name), slog.Time("due", due.In(j.config.Location)),
+		slog.String("hint", "only if no other replica or scheduler has done that work, "+
+			"run the job with leader-exporter jobs run, or schedule.RunNow"))
+}
+
+// watchForRow looks for the row while the replica is a standby, until the replica has seen it or ctx ends. Only then
+// does the standby know that a leader has the job, so that it is no longer new.
 func (j *Job) watchForRow(ctx context.Context) {
 	pause := time.Second
 	for ctx.Err() == nil && !j.sawRow.Load() {

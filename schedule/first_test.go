@@ -2,6 +2,8 @@ package schedule_test
 
 import (
 	"fmt"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,37 +43,94 @@ func awaitTime(t *testing.T, db *pgtest.DB, at time.Time) string {
 	return literal
 }
 
-// S11: Due times of a new job pass while a replica without it leads. The first one runs when the job's replica leads,
-// however its clock differs from the database's. Until then, it writes nothing.
-func TestNewJobRunsForTheFirstDueTimeAfterItsCreation(t *testing.T) {
+const leftOut = "WARN background job is new, and leaves out a due time"
+
+// S11: Due times of a new job pass while a replica without it leads. The job runs for none of them, however its clock
+// differs from the database's, and one warning names the first. Until it leads, it writes nothing.
+func TestNewJobIsFirstDueAfterItsReplicaLeads(t *testing.T) {
 	t.Parallel()
-	for _, shift := range []string{"0", "48 hours", "-48 hours"} {
-		t.Run(shift, func(t *testing.T) {
+	for _, shift := range []time.Duration{0, 48 * time.Hour, -48 * time.Hour} {
+		t.Run(shift.String(), func(t *testing.T) {
 			t.Parallel()
 			db := database(t)
-			shiftClock(t, db, shift)
+			by := fmt.Sprint(shift.Hours(), " hours")
+			shiftClock(t, db, by)
 			r, elector := newStandby(t, db, db.Pool(t), "@every 100ms")
+			started := time.Now()
 			r.run(t, insertRun)
-			created := time.Now()
-			led := awaitTime(t, db, created.Add(4*time.Second))
+			leads := time.Now().Add(4 * time.Second)
+			led := awaitTime(t, db, leads)
 			await(t, db, "SELECT to_regclass('plexsphere_schedule') IS NULL")
 			elector.Lead()
-			await(t, db, `SELECT min(due) - interval '`+shift+`' BETWEEN `+led+` - interval '10s' AND `+led+` - interval '3s'
-				AND min(missed) >= 30 FROM runs, plexsphere_schedule`)
+			await(t, db, "SELECT count(*) > 1 AND min(due) - interval '"+by+"' > "+led+" FROM runs")
+
+			warnings := r.logs.With(leftOut)
+			if len(warnings) != 1 || !strings.Contains(warnings[0], "leader-exporter jobs run") {
+				t.Fatalf("want one warning with the command, got %q", warnings)
+			}
+			due, err := time.Parse(time.DateTime, regexp.MustCompile(` due=(\S+ \S+)`).FindStringSubmatch(warnings[0])[1])
+			if due = due.Add(-shift); err != nil || due.Before(started) || due.After(leads.Add(-time.Second)) {
+				t.Errorf("want the first due time after %v in %q; %v", started, warnings[0], err)
+			}
 		})
 	}
 }
 
-// S11: A due time that passes before the role has its rights runs afterwards.
-func TestFirstDueTimeWaitsForTheGrant(t *testing.T) {
+// S11: There is no warning if no due time has passed before the replica led.
+func TestNewJobThatLeavesOutNothingIsSilent(t *testing.T) {
 	t.Parallel()
 	db := database(t)
-	execute(t, db, schedule.TableSQL+"; CREATE USER "+db.Name)
-	r := newReplica(t, db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name }), "", "@every 100ms")
-	r.run(t, insertRun).awaitLog(t, "the role needs GRANT")
-	granted := awaitTime(t, db, time.Now().Add(200*time.Millisecond))
-	execute(t, db, "GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO "+db.Name)
-	await(t, db, "SELECT min(due) < "+granted+" FROM runs")
+	r := newReplica(t, db.Pool(t), "", farDaily()).run(t, insertRun)
+	r.awaitIdle(t, db)
+	if warnings := r.logs.With(leftOut); len(warnings) > 0 {
+		t.Error(warnings)
+	}
+}
+
+// S11: The time that a slow reading takes does not make the job due before its replica led.
+func TestSlowReadingMakesNoNewJobDueEarlier(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	proxy, throughProxy := proxyTo(t, db)
+	r, elector := newStandby(t, db, db.Pool(t, throughProxy), "@every 1ms")
+	execute(t, db, schedule.TableSQL+"; "+schedule.AttemptsSQL+`; CREATE TABLE planned (due timestamptz);
+		CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
+			AS 'BEGIN INSERT INTO planned VALUES (NEW.next_due); RETURN NULL; END';
+		CREATE TRIGGER note AFTER INSERT ON plexsphere_schedule FOR EACH ROW EXECUTE FUNCTION note()`)
+	r.run(t, insertRun)
+
+	proxy.Delay(20 * time.Millisecond)
+	led := awaitTime(t, db, time.Now())
+	elector.Lead()
+	await(t, db, "SELECT min(due) > "+led+" FROM planned")
+}
+
+// S11: A due time that passes before the role has its rights runs afterwards, also in a later term. The job warns only
+// once of the due time before its first term.
+func TestFirstDueTimeWaitsForTheGrant(t *testing.T) {
+	t.Parallel()
+	for name, rights := range map[string]string{"no rights": "REFERENCES", "only reading": "SELECT"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			db := database(t)
+			execute(t, db, schedule.TableSQL+"; CREATE USER "+db.Name+"; GRANT "+rights+" ON plexsphere_schedule TO "+db.Name)
+			pool := db.Pool(t, func(c *pgxpool.Config) { c.ConnConfig.User = db.Name })
+			r, elector := newStandby(t, db, pool, "@every 100ms")
+			r.run(t, insertRun)
+			led := awaitTime(t, db, time.Now().Add(200*time.Millisecond))
+			elector.Lead()
+			r.awaitLog(t, "the role needs GRANT")
+			lost := awaitTime(t, db, time.Now().Add(time.Second))
+			elector.Lose()
+
+			execute(t, db, "GRANT SELECT, INSERT, UPDATE ON plexsphere_schedule, runs TO "+db.Name)
+			elector.Lead()
+			await(t, db, "SELECT min(due) BETWEEN "+led+" AND "+lost+" FROM runs")
+			if warnings := r.logs.With(leftOut); len(warnings) != 1 {
+				t.Errorf("want one warning, got %q", warnings)
+			}
+		})
+	}
 }
 
 // S8, S11: A standby that is older than the job's row reads until it has seen the row, and then sends nothing. It
@@ -100,6 +159,11 @@ func TestVanishedRowRepeatsNoRun(t *testing.T) {
 				return searches == before
 			})
 			first.Lose()
+			defer func() {
+				if warnings := standby.logs.With(leftOut); len(warnings) > 0 {
+					t.Errorf("the job is not new, but the standby logs %q", warnings)
+				}
+			}()
 			for _, elector := range []*leadertest.Elector{second, first} {
 				execute(t, db, loss)
 				lost := awaitTime(t, db, time.Now())
@@ -166,8 +230,8 @@ func TestSmallClockStepDelaysAJobBriefly(t *testing.T) {
 	await(t, db, "SELECT count(*) > 0 FROM runs")
 }
 
-// S11: Another election has a job of the same name. A standby does not take that row for its own, so its new job runs
-// for the due times that pass before it leads.
+// S11: Another election has a job of the same name. A standby does not take that row for its own, so its job is still
+// new when it leads.
 func TestRowOfAnotherElectionDoesNotCount(t *testing.T) {
 	t.Parallel()
 	db, spec := database(t), "@every 100ms"
@@ -176,10 +240,9 @@ func TestRowOfAnotherElectionDoesNotCount(t *testing.T) {
 	old.awaitLog(t, "lock acquired")
 	pool := db.Pool(t)
 	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t), Election: "billing", CheckInterval: time.Second}, pool, spec)
-	r.run(t, insertRun).awaitThat(t, "a search", func() bool { return pool.Stat().AcquireCount() > 0 })
-	led := awaitTime(t, db, time.Now().Add(300*time.Millisecond))
+	r.run(t, insertRun).awaitThat(t, "a second search", func() bool { return pool.Stat().AcquireCount() > 1 })
 	old.stop()
-	await(t, db, "SELECT min(due) < "+led+" FROM runs")
+	r.awaitLog(t, leftOut)
 }
 
 // S18: A standby says when a job is first due that the leader lacks, until it has seen the row. It never uses the gauge

@@ -41,7 +41,7 @@ func (j *Job) nextDue(r row, now time.Time) time.Time {
 	case !r.exists() && j.thisTerm.awaitsDueTime():
 		return j.thisTerm.awaited // The row has vanished, and nobody else can have run its due time.
 	case !r.exists():
-		return j.calendar.Next(j.countFrom(now))
+		return j.calendar.Next(j.countFrom(r, now))
 	case !r.hasRun():
 		return j.calendar.Next(now) // No period has had its run yet, so none can get a second one.
 	}

@@ -25,8 +25,8 @@ func newGauges() *gauges {
 	return &gauges{
 		due: desc("due_timestamp_seconds", "When the next pass is due. It stays in the past until a pass succeeds. "+
 			"Absent for a loop that runs all the time, and for a scheduled job on a standby."),
-		firstDue: desc("first_due_timestamp_seconds", "When a new scheduled job is first due, counted from the start of "+
-			"this replica. Only on a standby, and only until it has seen the job's row."),
+		firstDue: desc("first_due_timestamp_seconds", "When a new scheduled job would first be due if this replica had "+
+			"led since its start. Only on a standby, and only until it has seen the job's row."),
 		interval: desc("interval_seconds", "The period of a loop that repeats, as passed to Every."),
 		timeout: desc("timeout_seconds", "Time limit of a pass. For WhileLeader, the time from the start of a call of Do "+
 			"to its context's deadline, until the term ends. Absent if there is none."),
