@@ -1,8 +1,10 @@
 package guardtx
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -12,38 +14,69 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/plexsphere/leader-exporter/internal/termctx"
+	"github.com/plexsphere/leader-exporter/internal/testing/logtest"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 )
 
-// R34: Only a pool that does not answer in time causes a connection outside it.
-func TestSessionIsEndedOutsideThePoolOnlyIfThatIsLate(t *testing.T) {
+// R34: Any failure of the pool causes a connection outside it, unless the server has refused or the pool is closed.
+// Giving up is a warning, except at a stop.
+func TestSessionIsEndedOutsideThePoolUnlessRefusedOrClosed(t *testing.T) {
 	t.Parallel()
 	db := pgtest.Database(t)
+	asItIs := func(*pgxpool.Pool) {}
+	fill := func(pool *pgxpool.Pool) { t.Cleanup(borrow(t, pool).Release) }
+	kill := func(pool *pgxpool.Pool) {
+		conn := borrow(t, pool)
+		defer conn.Release()
+		_ = conn.Conn().PgConn().Conn().Close()
+	}
 
 	for name, c := range map[string]struct {
-		prepare     func(*pgxpool.Pool)
-		statement   string
-		wantSent    bool
-		wantOutside int
+		database     string
+		prepare      func(*pgxpool.Pool)
+		statement    string
+		errOutside   error
+		isStopping   bool
+		wantOutside  int
+		wantWarnings int
 	}{
-		"free":    {func(*pgxpool.Pool) {}, "SELECT 1", true, 0},
-		"refused": {func(*pgxpool.Pool) {}, "SELECT 1 / 0", false, 0},
-		"closed":  {(*pgxpool.Pool).Close, "SELECT 1", false, 0},
-		"full":    {func(pool *pgxpool.Pool) { t.Cleanup(borrow(t, pool).Release) }, "SELECT 1", true, 1},
+		"free":             {prepare: asItIs},
+		"refused":          {prepare: asItIs, statement: "SELECT 1 / 0", wantWarnings: 1},
+		"closed":           {prepare: (*pgxpool.Pool).Close, wantWarnings: 1},
+		"closed at a stop": {prepare: (*pgxpool.Pool).Close, isStopping: true},
+		"full":             {prepare: fill, wantOutside: 1},
+		"dead":             {prepare: kill, wantOutside: 1},
+		"no login":         {database: "missing", wantOutside: 1},
+		"no login at all":  {database: "missing", errOutside: net.ErrClosed, isStopping: true, wantOutside: 5, wantWarnings: 1},
 	} {
-		pool := db.Pool(t, func(c *pgxpool.Config) { c.MaxConns = 1 })
-		borrow(t, pool).Release() // A login can take longer than the grace on a busy machine.
-		c.prepare(pool)
+		pool := db.Pool(t, func(config *pgxpool.Config) {
+			config.MaxConns = 1
+			config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // as for a busy pool
+			config.ConnConfig.Database = cmp.Or(c.database, db.Name)
+		})
+		if c.prepare != nil {
+			borrow(t, pool).Release() // A login can take longer than the grace on a busy machine.
+			c.prepare(pool)
+		}
 
 		var outside int
-		term := &termctx.Term{Interval: time.Minute, SendOutsidePool: func(context.Context, string) error {
-			outside++
-			return nil
-		}}
-		x := &transaction{ctx: t.Context(), term: term, db: pool}
+		term := &termctx.Term{
+			Interval: time.Minute,
+			Resigned: new(atomic.Bool),
+			End:      func(uint32, int64) string { return cmp.Or(c.statement, "SELECT 1") },
+			SendOutsidePool: func(context.Context, string) error {
+				outside++
+				return c.errOutside
+			},
+		}
+		term.Resigned.Store(c.isStopping)
 
-		if isSent := x.endSession(c.statement); isSent != c.wantSent || outside != c.wantOutside {
-			t.Errorf("%s: endSession = %v, with %d connections outside the pool", name, isSent, outside)
+		logs := &logtest.Lines{}
+		(&transaction{ctx: t.Context(), term: term, db: pool}).endSession("4711 1.5", slog.New(logs))
+
+		warnings := logs.With("WARN background transaction may still hold its locks pid=4711 error=")
+		if outside != c.wantOutside || len(warnings) != c.wantWarnings {
+			t.Errorf("%s: %d connections outside the pool, and the log has %q", name, outside, logs.With(""))
 		}
 	}
 }

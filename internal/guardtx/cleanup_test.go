@@ -62,6 +62,45 @@ func TestLostTransactionIsEndedAlthoughOtherConnectionsAreLost(t *testing.T) {
 	})
 }
 
+// R34: A firewall resets the transaction's connection and all idle ones of the pool, but tells only the client.
+func TestLostTransactionIsEndedAlthoughThePoolWasReset(t *testing.T) {
+	t.Parallel()
+	db, term := lead(t)
+
+	const connections = 9 // more than there are attempts
+	proxy, err := faultproxy.Start(fmt.Sprint("127.0.0.1:", db.Server.Port()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pool := db.Pool(t, func(c *pgxpool.Config) {
+		c.MaxConns = connections
+		c.ConnConfig.Port = proxy.Port()
+		c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // as for a busy pool
+	})
+	t.Cleanup(proxy.Close)
+	openConnections(t, pool, connections)
+
+	err = guardtx.Run(term, pool, pgx.TxOptions{}, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(term, updateRow); err != nil {
+			t.Fatal(err)
+		}
+
+		proxy.Cut() // The server does not learn that the sockets are closed.
+		_ = tx.Conn().PgConn().Conn().Close()
+		for _, idle := range pool.AcquireAllIdle(term) {
+			_ = idle.Conn().PgConn().Conn().Close()
+			idle.Release()
+		}
+
+		_, err := tx.Exec(term, "SELECT 1")
+		return err
+	})
+	if err == nil {
+		t.Fatal("the transaction has committed")
+	}
+	await(t, db, rowIsFree)
+}
+
 func openConnections(t *testing.T, pool *pgxpool.Pool, n int) {
 	t.Helper()
 	for range n {

@@ -71,9 +71,5 @@ func (x *transaction) endAfter(ctx context.Context, wait time.Duration) {
 	}
 
 	// After a network fault, the server has noticed neither the cancel request nor the closed socket.
-	pid, start := parseIdentity(identity, x.pid)
-	if !x.endSession(x.term.End(pid, start)) {
-		logger.WarnContext(ctx, "background transaction may still hold its locks", slog.Any("pid", pid),
-			slog.String("hint", "if that session is still in the same transaction, terminate it"))
-	}
+	x.endSession(identity, logger)
 }
