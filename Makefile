@@ -15,8 +15,9 @@ LDFLAGS := -X github.com/prometheus/common/version.Version=$(VERSION)
 # Runs a command and prints how long it took: @$(TIMED) command
 TIMED = dev/tools/timed.sh $@
 
-# "make test-strict" leaves out the two folders of dev that take minutes to compile.
-DEV_QUICK = $(patsubst dev/%/,./%/...,$(filter-out dev/bench/ dev/release/ dev/tools/,$(wildcard dev/*/)))
+# "make test-strict" leaves out the two folders of dev that take minutes to compile. test-unit runs dev/sqldrivers.
+DEV_OTHERS = dev/bench/ dev/release/ dev/sqldrivers/ dev/tools/
+DEV_QUICK = $(patsubst dev/%/,./%/...,$(filter-out $(DEV_OTHERS),$(wildcard dev/*/)))
 
 include dev/tests.mk dev/tools/thanos/thanos.mk dev/plugin.mk dev/release/release.mk
 

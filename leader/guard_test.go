@@ -74,6 +74,32 @@ func TestPostgresGuardRefusesTheTransactionOfAReplacedLeader(t *testing.T) {
 	requireRows(t, db, 1)
 }
 
+// R46: dev/sqldrivers has the other tests of BeginFuncSQL, with each driver.
+func TestPostgresBeginFuncSQLCommitsOnlyInItsTerm(t *testing.T) {
+	t.Parallel()
+	db := guarded(t)
+	r := newReplica(t, db.Pool(t), maxWait).run(t)
+	ctx := context.WithoutCancel(termOf(t, r)) // as on a replica that has not noticed the end of its term
+	handle := stdlib.OpenDBFromPool(db.Pool(t))
+	defer handle.Close()
+	write := func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, "INSERT INTO work VALUES (1)")
+		return err
+	}
+
+	if err := leader.BeginFuncSQL(t.Context(), handle, nil, write); !errors.Is(err, leader.ErrNoTerm) {
+		t.Errorf("without a term: %v", err)
+	}
+	if err := leader.BeginFuncSQL(ctx, handle, nil, write); err != nil {
+		t.Errorf("in the term: %v", err)
+	}
+	r.stopped()
+	if err := leader.BeginFuncSQL(ctx, handle, nil, write); !errors.Is(err, leader.ErrLeadershipLost) {
+		t.Errorf("after the term: %v", err)
+	}
+	requireRows(t, db, 1)
+}
+
 // R28: the same through database/sql.
 func TestPostgresGuardWorksWithDatabaseSQL(t *testing.T) {
 	t.Parallel()

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"regexp"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -15,8 +13,6 @@ import (
 	"gorm.io/driver/postgres"
 	"gorm.io/gorm"
 
-	"github.com/plexsphere/leader-exporter/internal/termctx"
-	"github.com/plexsphere/leader-exporter/internal/testing/manual"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
 )
@@ -36,26 +32,8 @@ func TestTransactionsOfTheManualAtTheEndOfTheirTerm(t *testing.T) {
 	}
 
 	for name, sample := range map[string]transaction{"sql": expire, "GORM": withGORM} {
-		t.Run(name+" stops waiting for a connection", sample.testStopsWaitingForAConnection)
 		t.Run(name+" stops its statement", sample.testStopsItsStatement)
-		t.Run(name+" frees its row while it hangs", sample.testFreesItsRowWhileItHangs)
 		t.Run(name+" finishes its commit", sample.testFinishesItsCommit)
-	}
-}
-
-func (sample transaction) testStopsWaitingForAConnection(t *testing.T) {
-	term, db, stepDown := startTerm(t)
-	db.SetMaxOpenConns(1)
-	connect(t, db)
-
-	result := sample.start(term, t, db)
-	pgtest.Eventually(t, maxWait, "the sample waits for a connection", func() (bool, string) {
-		return db.Stats().WaitCount > 0, fmt.Sprintf("%+v", db.Stats())
-	})
-	stepDown()
-
-	if err := result(); !errors.Is(err, context.Canceled) {
-		t.Errorf("the sample returns %v, want a cancellation", err)
 	}
 }
 
@@ -70,52 +48,6 @@ func (sample transaction) testStopsItsStatement(t *testing.T) {
 	if err := result(); !errors.Is(err, context.Canceled) {
 		t.Errorf("the sample returns %v, want a cancellation", err)
 	}
-}
-
-func (sample transaction) testFreesItsRowWhileItHangs(t *testing.T) {
-	term, db, stepDown := startTerm(t)
-	freeRows := func(want int) {
-		pgtest.Eventually(t, maxWait, fmt.Sprint(want, " rows are free"), func() (bool, string) {
-			var free int
-			err := db.QueryRowContext(t.Context(),
-				`SELECT count(*) FROM (SELECT FROM sessions FOR UPDATE SKIP LOCKED) AS free`).Scan(&free)
-			return err == nil && free == want, fmt.Sprint(free, err)
-		})
-	}
-
-	hang, goOn := context.WithCancel(t.Context())
-	defer goOn()
-	hanging := hangsAtGuard{term, make(chan struct{}, 1), hang.Done()}
-	result := sample.start(hanging, t, db)
-	<-hanging.began
-	freeRows(0)
-	stepDown()
-	freeRows(1)
-
-	goOn()
-	if err := result(); !errors.Is(err, leader.ErrLeadershipLost) {
-		t.Errorf("the sample returns %v, want ErrLeadershipLost", err)
-	}
-	freeRows(1)
-}
-
-// hangsAtGuard stops a sample outside the database, when its guard looks for the term.
-type hangsAtGuard struct {
-	context.Context //nolint:containedctx // It is a context itself.
-	began           chan struct{}
-	goOn            <-chan struct{}
-}
-
-func (c hangsAtGuard) Value(key any) any {
-	value := c.Context.Value(key)
-	if _, isTerm := value.(*termctx.Term); isTerm {
-		select {
-		case c.began <- struct{}{}:
-		default:
-		}
-		<-c.goOn
-	}
-	return value
 }
 
 // The commit outlasts the term, as it would with a slow synchronous standby.
@@ -217,19 +149,4 @@ func awaitWaiter(t *testing.T, gate *sql.Conn) {
 		err := gate.QueryRowContext(t.Context(), query).Scan(new(int))
 		return err == nil, fmt.Sprint(err)
 	})
-}
-
-// The program has the same lines as the manual, so the tests above hold for it too.
-func TestSQLExampleBeginsAndCommitsAsTheManualDoes(t *testing.T) {
-	parts := regexp.MustCompile(`(?s)error \{\n(.*defer tx\.Rollback).*(leader\.GuardSQL.*)`).
-		FindStringSubmatch(manual.Block(t, "go", "func expire("))
-	if parts == nil {
-		t.Fatal("the manual's transaction has no deferred rollback, or no guard")
-	}
-
-	for _, part := range parts[1:] {
-		if !strings.Contains(example(t, "database-sql"), part) {
-			t.Errorf("examples/database-sql lacks these lines:\n%s", part)
-		}
-	}
 }

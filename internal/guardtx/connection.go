@@ -2,6 +2,7 @@ package guardtx
 
 import (
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -39,8 +40,8 @@ func isConnection(db Beginner) bool {
 // isEndedBySQL reports whether the server has no open transaction on the connection, as after a COMMIT in the
 // application's SQL.
 func (x *transaction) isEndedBySQL() bool {
-	const idle = 'I'
-
 	conn := x.connection()
-	return conn != nil && conn.PgConn().TxStatus() == idle
+	return conn != nil && isIdle(conn.PgConn())
 }
+
+func isIdle(conn *pgconn.PgConn) bool { return conn.TxStatus() == 'I' }
