@@ -67,6 +67,41 @@ func TestInterruptedJobIsBlamedOnlyIfTheNewLeaderHasNotBegunIt(t *testing.T) {
 	})
 }
 
+func TestStepForAJobThatTheLeaderHasNotBegunTestsForAnEarlierRun(t *testing.T) {
+	const test = `running stays 1 for the job invoices on api-2 while "leader-exporter jobs" does not call it running`
+
+	for state, otherwise := range map[jobtable.State]string{
+		jobtable.Interrupted: "Otherwise, look for a crash or a lost lock in the log of api-1",
+		jobtable.Overdue:     "Otherwise, look in the log of api-2",
+		jobtable.Failing:     "Otherwise, fix the job invoices",
+	} {
+		inWorld(t, "a", func(w *world, _ ...*server) {
+			read := func(attempt *time.Time) {
+				w.Jobs = []jobs.List{reading("a", state)}
+				w.Jobs[0].Jobs[0].LastAttemptAt = attempt
+			}
+
+			w.run(100, "api-1")
+			began := time.Now().Add(-time.Minute)
+			w.run(2, "api-2")
+			read(&began)
+			w.want("a", health.Bad, "!restart") // It may just have been restarted.
+
+			w.run(30, "api-2")
+			read(&began)
+			w.want("a", health.Bad, test, "restart that replica", otherwise)
+
+			read(nil) // Without attempts, a healthy run would pass that test.
+			w.want("a", health.Bad, "!restart", "!Otherwise")
+
+			if state == jobtable.Failing {
+				read(new(time.Now()))
+				w.want("a", health.Bad, "Fix the job invoices", "!restart")
+			}
+		})
+	}
+}
+
 func TestStepForAHungJobNamesItsReplica(t *testing.T) {
 	inWorld(t, "a", func(w *world, _ ...*server) {
 		w.run(100, "api-1")
@@ -91,6 +126,9 @@ func TestStepForAFailingJobNamesItsReplicaOnlyIfTheRetryMayHang(t *testing.T) {
 		w.want("a", health.Bad, "Fix the job invoices", "!restart")
 		job.LastErrorAt = job.LastAttemptAt
 		w.want("a", health.Bad, "Fix the job invoices", "restart the replica api-1")
+
+		w.run(2, "api-2") // That restart has happened, but the reading is older.
+		w.want("a", health.Bad, "Wait 20 seconds", "!restart")
 	})
 }
 
