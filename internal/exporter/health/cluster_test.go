@@ -192,6 +192,20 @@ func TestCardOfADeadServerNamesOnlyTheLeaderOfItsDatabase(t *testing.T) {
 	}
 }
 
+func TestTargetThatHasNeverAnsweredNamesALeaderOnlyIfItsDatabasesAreListed(t *testing.T) {
+	const leads = "api-2 leads on target b"
+	for databases, want := range map[string]string{"": "", "other": "", "db": leads, "*": leads + ", in database db"} {
+		inWorld(t, "a b", func(w *world, s ...*server) {
+			s[0].target.Locks[0].Databases = strings.Fields(databases)
+			w.run(5, down, "api-2")
+
+			if got := w.card("a").Headline.Instead; got != want {
+				t.Errorf("for the databases %q, the card says %q, want %q", databases, got, want)
+			}
+		})
+	}
+}
+
 // countingHistory counts the queries.
 type countingHistory struct {
 	health.History
