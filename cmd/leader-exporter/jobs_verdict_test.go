@@ -224,7 +224,7 @@ func TestPageCommandAPIAndMetricsHaveOneVerdict(t *testing.T) {
 				const repair = "if it hangs outside the database, restart the replica api-1"
 				wantJobs(t, exitOK, repair, file)
 				wantJobs(t, exitFailed, repair, file, "run", "invoices")
-				wantJobs(t, exitOK, "paused", file, "pause", "invoices")
+				wantJobs(t, exitOK, `paused until .*\n.*`+repair, file, "pause", "invoices")
 				wantJobs(t, exitOK, `paused until .*\n.*`+repair, file)
 			}
 		})
