@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/plexsphere/leader-exporter/internal/jobtable"
+	"github.com/plexsphere/leader-exporter/internal/poolqueue"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
 	"github.com/plexsphere/leader-exporter/schedule"
@@ -183,6 +185,58 @@ func TestRecordOfAHangIsRepeated(t *testing.T) {
 		ALTER TABLE plexsphere_schedule_attempts ADD CHECK (error = '' OR nextval('tries') > 2)`)
 
 	startHungJob(t, db, "New", 0)
+	awaitJob(t, db, "invoices", inState(jobtable.Overdue))
+}
+
+// S13: The end of an attempt can overtake the record of its hang, which then must not replace its error.
+func TestRecordOfAHangLeavesAnEndedAttemptAlone(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	execute(t, db, "ALTER TABLE plexsphere_schedule_attempts ADD CONSTRAINT delay CHECK (error = '')")
+	h := startHungJob(t, db, "New", 0)
+	h.awaitThat(t, "a run", func() bool { return h.calls.Load() > 0 })
+
+	execute(t, db, `ALTER TABLE plexsphere_schedule_attempts DROP CONSTRAINT delay;
+		UPDATE plexsphere_schedule_attempts SET ended = now(), failures = 1, error = 'no tax rate', error_at = now();
+		CREATE TABLE records AS SELECT 0 AS n;
+		CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE records SET n = n + 1; RETURN NULL; END';
+		CREATE TRIGGER note AFTER UPDATE ON plexsphere_schedule_attempts EXECUTE FUNCTION note()`)
+	await(t, db, "SELECT n > 0 FROM records")
+
+	if j := awaitJob(t, db, "invoices", inState(jobtable.Failing)); j.Error != "no tax rate" {
+		t.Errorf("%+v", j)
+	}
+}
+
+// S9, S13: Like any record, that of a hang leaves the pool's last connection to the service while another one runs.
+func TestRecordOfAHangLeavesTheLastConnection(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	store(t, db, "invoices")
+	pool := db.Pool(t, maxConns(3)) // for the other record, the job's transaction and the service
+	other, err := poolqueue.AcquireForRecord(t.Context(), pool, maxWait)
+	if err != nil {
+		t.Fatal(err)
+	}
+	endOther := sync.OnceFunc(func() { other.Release(0) })
+	defer endOther()
+
+	r := newReplicaWith(t, leader.Config{Pool: db.Pool(t)}, pool, "@yearly")
+	r.Timeout = time.Second
+	var acquiredBefore atomic.Int64
+	r.start(t, r.job(t, r.Name, func(context.Context, pgx.Tx, time.Time) error {
+		acquiredBefore.Store(pool.Stat().AcquireCount())
+		<-t.Context().Done()
+		return nil
+	}).HangAfter(time.Millisecond))
+
+	r.awaitThat(t, "several tries that give the connection back", func() bool {
+		return acquiredBefore.Load() > 0 && pool.Stat().AcquireCount() > acquiredBefore.Load()+4
+	})
+	await(t, db, "SELECT error = '' FROM plexsphere_schedule_attempts")
+
+	endOther()
 	awaitJob(t, db, "invoices", inState(jobtable.Overdue))
 }
 

@@ -19,6 +19,7 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 		CREATE TABLE cases AS SELECT * FROM (VALUES
 			('failing',               -60,  NULL, -60,  -15,  -14,  7, 3, -14,  NULL),
 			('failing again',         -60,  NULL, -60,  -1,   NULL, 7, 3, -2,   NULL),
+			('failing after crashes', -60,  NULL, -60,  -1,   NULL, 7, 3, -1,   NULL),
 			('keeps crashing',        -200, NULL, -200, -74,  NULL, 6, 3, -74,  NULL),
 			('crashed',               -80,  NULL, -80,  -74,  NULL, 6, 0, NULL, NULL),
 			('crashed long ago',      -80,  NULL, -80,  -76,  NULL, 6, 3, -76,  NULL),
@@ -59,9 +60,13 @@ func TestReadJudgesEachJobAndPutsProblemsFirst(t *testing.T) {
 	var got []string
 	for _, j := range read(t, db.Connect(t).PgConn(), false) {
 		got = append(got, fmt.Sprintf("%s: %s %t %d", j.Name, j.State, j.IsRunning, j.Failures))
+		if want := strings.HasPrefix(j.Name, "hangs") || strings.HasPrefix(j.Name, "outlasts"); j.MayHang != want {
+			t.Errorf("%s: MayHang is %t", j.Name, j.MayHang)
+		}
 	}
 	if diff := cmp.Diff([]string{
-		"failing: failing false 3", "failing again: failing true 3", "hangs in a retry: failing true 3",
+		"failing: failing false 3", "failing after crashes: failing true 3", "failing again: failing true 3",
+		"hangs in a retry: failing true 3",
 		"keeps crashing: failing false 3", "crashed: interrupted false 0",
 		"crashed long ago: overdue false 3", "failed, then renamed: overdue false 3", "hangs: overdue true 0",
 		"hangs after skip: overdue true 3", "late: overdue false 0", "late after pause: overdue false 0",

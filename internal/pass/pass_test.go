@@ -50,7 +50,7 @@ func TestContextOfAPassTellsItsTimeout(t *testing.T) {
 	}
 }
 
-// A nightly job is overdue a minute after its Timeout, and its log must say so by then.
+// A nightly job is overdue a minute after its Timeout, and its log must say so by then, with the due time.
 func TestRarePassIsLoggedAsSlowAMinuteAfterItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
@@ -58,11 +58,12 @@ func TestRarePassIsLoggedAsSlowAMinuteAfterItsTimeout(t *testing.T) {
 		runner.Every = 24 * time.Hour
 		runner.Timeout = 30 * time.Second
 
-		_, err := runner.Call(t.Context(), func(context.Context) error {
+		due := time.Date(2026, time.December, 1, 3, 0, 0, 0, time.UTC)
+		_, err := runner.Call(termctx.WithDue(t.Context(), due), func(context.Context) error {
 			time.Sleep(2 * time.Minute)
 			return nil
 		})
-		if err != nil || len(r.logs.With("still running loop=sweep after=1m30s")) != 1 {
+		if err != nil || len(r.logs.With("still running loop=sweep due="+due.String()+" after=1m30s")) != 1 {
 			t.Errorf("error %v, log %q", err, r.logs.With(""))
 		}
 	})
