@@ -213,8 +213,8 @@ components:
           description: |
             failing: an attempt at the current due time has failed. interrupted: the last attempt has no end, and its
             replica no longer leads. overdue: it should have started more than 15 minutes ago, or next_due is far
-            later than its schedule allows, or its run has lasted a minute beyond its Timeout, or 15 minutes beyond its
-            next due time.
+            later than its schedule allows, or its run has lasted a minute beyond its Timeout, or 15 minutes beyond the
+            due time of the following run.
         running: {type: boolean, description: "An attempt is under way, also of a failing, overdue or paused job."}
         failures: {type: integer, description: The number of failures since the last success.}
         next_due: {type: string, format: date-time}

@@ -63,7 +63,7 @@ type Problem struct {
 	Kind    Kind   `json:"-"`
 	// HasTable is true if the last look at the catalog has found tables of jobs in the database.
 	HasTable bool `json:"-"`
-	// HasSeenJobs is true if the exporter has ever read a job in the database.
+	// HasSeenJobs is true if this target has read a job in the database. A restart of the exporter forgets that.
 	HasSeenJobs bool `json:"-"`
 	// IsBlind is true if the exporter has never been able to look at that catalog.
 	IsBlind bool `json:"-"`
