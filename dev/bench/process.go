@@ -58,7 +58,7 @@ func cpuOfServer(postmaster int) (running, ended time.Duration, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	for _, child := range strings.Fields(string(children)) {
+	for child := range strings.FieldsSeq(string(children)) {
 		pid, err := strconv.Atoi(child)
 		if err != nil {
 			return 0, 0, err

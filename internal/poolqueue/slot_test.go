@@ -98,7 +98,7 @@ func TestBootPassesLeaveAConnectionFree(t *testing.T) {
 func TestBootPassesOpenNoSpareConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 16)
-		for _, name := range strings.Split("abcdefg", "") {
+		for name := range strings.SplitSeq("abcdefg", "") {
 			r.enter(poolqueue.Boot, name)
 			r.want(name)
 			r.hold()

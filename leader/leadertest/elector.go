@@ -34,7 +34,7 @@ func (e *Elector) Lead() {
 		return
 	}
 	e.terms++
-	e.term = &term{Term: termctx.Term{Fence: e.terms}, contexts: make(map[*context.CancelCauseFunc]struct{})}
+	e.term = &term{Fence: e.terms, contexts: make(map[*context.CancelCauseFunc]struct{})}
 	e.term.Jobs = new(sync.Map)
 	if e.nextTermBegan != nil {
 		close(e.nextTermBegan)

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -134,8 +135,8 @@ func (c *Client) create(ctx context.Context, path, object string, body any) erro
 // DeleteAll deletes all objects that this client created, newest first.
 func (c *Client) DeleteAll(ctx context.Context) error {
 	var all error
-	for i := len(c.created) - 1; i >= 0; i-- {
-		all = errors.Join(all, c.Call(ctx, http.MethodDelete, c.created[i], nil, nil))
+	for _, path := range slices.Backward(c.created) {
+		all = errors.Join(all, c.Call(ctx, http.MethodDelete, path, nil, nil))
 	}
 	return all
 }

@@ -17,7 +17,7 @@ type checker struct {
 }
 
 func newChecker(overlap time.Duration) checker {
-	return checker{overlapLimit: overlapLimit{overlap: overlap}}
+	return checker{overlap: overlap}
 }
 
 // check returns a line if something changed, and an error if several replicas have led for longer than the overlap.

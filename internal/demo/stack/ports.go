@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -71,12 +72,10 @@ func listenerOf(port int) string {
 	files, _ := filepath.Glob("/proc/[0-9]*/fd/*")
 	for _, file := range files {
 		target, _ := os.Readlink(file)
-		for _, socket := range sockets {
-			if target == socket {
-				process := filepath.Dir(filepath.Dir(file))
-				name, _ := os.ReadFile(filepath.Join(process, "comm"))
-				return fmt.Sprintf(" by %s (process %s)", strings.TrimSpace(string(name)), filepath.Base(process))
-			}
+		if slices.Contains(sockets, target) {
+			process := filepath.Dir(filepath.Dir(file))
+			name, _ := os.ReadFile(filepath.Join(process, "comm"))
+			return fmt.Sprintf(" by %s (process %s)", strings.TrimSpace(string(name)), filepath.Base(process))
 		}
 	}
 	return ""

@@ -38,7 +38,7 @@ func TestOnlyANewLeaderOfTheJobsHastensAReading(t *testing.T) {
 				},
 			})
 			r.keep("", reading{
-				List: List{Jobs: []Job{{Key: election.String()}}}, at: time.Now(), datname: "shop", hasTable: true,
+				Jobs: []Job{{Key: election.String()}}, at: time.Now(), datname: "shop", hasTable: true,
 			})
 
 			time.Sleep(2 * time.Second)

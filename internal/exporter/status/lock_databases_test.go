@@ -18,13 +18,13 @@ func TestDatabasesWithoutElectionAreOmitted(t *testing.T) {
 	state := func(datname string, led time.Duration) lockwatch.LockState {
 		return lockwatch.LockState{
 			Datname: datname, Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree,
-			Leadership: lockwatch.Leadership{Led: led},
+			Led: led,
 		}
 	}
 	shared := lockwatch.LockState{
 		Datname: "shared", Lock: "leader", Known: true, Verdict: lockwatch.VerdictFree, Holders: 2,
 	}
-	unknown := lockwatch.LockState{Datname: "dropped", Lock: "leader", Leadership: lockwatch.Leadership{Led: 1}}
+	unknown := lockwatch.LockState{Datname: "dropped", Lock: "leader", Led: 1}
 	for name, tc := range map[string]struct {
 		databases []string
 		states    []lockwatch.LockState
@@ -89,7 +89,7 @@ func TestDatabaseIsShownWhileItsLockIsHeldOrOnceItHasHadALeader(t *testing.T) {
 		locks := target.LockStates(lockwatch.Snapshot{
 			Server: lockwatch.Server{SystemIdentifier: 7},
 			Locks: []lockwatch.LockState{
-				{Datname: "app", Lock: "leader", Known: true, Leadership: lockwatch.Leadership{Led: 1}}, tc.state,
+				{Datname: "app", Lock: "leader", Known: true, Led: 1}, tc.state,
 			},
 		})
 		if isShown := len(locks) == 2; isShown != tc.isShown {
@@ -100,7 +100,7 @@ func TestDatabaseIsShownWhileItsLockIsHeldOrOnceItHasHadALeader(t *testing.T) {
 
 func TestTargetThatIsDownNamesItsLastDatabases(t *testing.T) {
 	states := []lockwatch.LockState{
-		{Datname: "app", Lock: "leader", Leadership: lockwatch.Leadership{Led: 1}},
+		{Datname: "app", Lock: "leader", Led: 1},
 		{Datname: "postgres", Lock: "leader"},
 		{Datname: "x", Lock: "other"},
 	}

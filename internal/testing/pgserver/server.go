@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -215,9 +216,7 @@ func (s *Server) configure(opts Options) error {
 		"max_wal_size":            "256MB",
 		"wal_keep_size":           "64MB", // for a standby that is disconnected for a while
 	}
-	for name, value := range opts.Settings {
-		settings[name] = value
-	}
+	maps.Copy(settings, opts.Settings)
 	var lines bytes.Buffer
 	for name, value := range settings {
 		fmt.Fprintf(&lines, "%s = '%s'\n", name, strings.ReplaceAll(value, "'", "''"))
