@@ -15,7 +15,7 @@ const endSessions = `SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activi
 	WHERE datname = current_database() AND application_name = 'service'`
 
 // R46: All idle connections are dead, as after a restart of a pooler, and there are more than database/sql would try.
-func TestDeadIdleConnectionsArePassedOver(t *testing.T) {
+func TestDeadIdleConnectionsAreSkipped(t *testing.T) {
 	withEachDriver(t, func(t *testing.T, s *service) {
 		const idle = 8
 		s.db.SetMaxIdleConns(idle)

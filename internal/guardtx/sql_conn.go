@@ -17,7 +17,7 @@ type sqlConn struct {
 	pgx *pgconn.PgConn // It is nil with another driver.
 }
 
-// beginSQL borrows a connection and begins a transaction. It passes over all idle connections that are dead.
+// beginSQL borrows a connection and begins a transaction. It skips all idle connections that are dead.
 func beginSQL(ctx context.Context, db *sql.DB, options *sql.TxOptions) (conn sqlConn, tx *sql.Tx, err error) {
 	const triesOfBeginTx = 3
 
