@@ -47,7 +47,9 @@ func TestSessionIsEndedOutsideThePoolUnlessRefusedOrClosed(t *testing.T) {
 		"full":             {prepare: fill, wantOutside: 1},
 		"dead":             {prepare: kill, wantOutside: 1},
 		"no login":         {database: "missing", wantOutside: 1},
-		"no login at all":  {database: "missing", errOutside: net.ErrClosed, isStopping: true, wantOutside: 5, wantWarnings: 1},
+		"no login at all": {
+			database: "missing", errOutside: net.ErrClosed, isStopping: true, wantOutside: 5, wantWarnings: 1,
+		},
 	} {
 		pool := db.Pool(t, func(config *pgxpool.Config) {
 			config.MaxConns = 1
