@@ -69,8 +69,8 @@ func (c *jobsCommand) chooseElection(ctx context.Context) (string, error) {
 	case len(found) > 1:
 		return "", fmt.Errorf("%w: %s", jobtable.ErrSeveralElections, c.electionNames(found))
 	case len(others) > 0:
-		return "", fmt.Errorf("job %q belongs to another election: set --election to %s", c.job.Name,
-			c.electionNames(others))
+		return "", fmt.Errorf("job %q belongs to another election, which may be another service's: "+
+			"only if it is yours, set --election to %s", c.job.Name, c.electionNames(others))
 	case preferred:
 		return c.elections[0].Key.String(), nil
 	default:

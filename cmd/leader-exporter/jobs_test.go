@@ -127,7 +127,8 @@ func TestJobsPrefersTheConfiguredElection(t *testing.T) {
 	execute(schedule.AttemptsSQL + `; UPDATE plexsphere_schedule SET name = '@nightly' WHERE name = 'leap-day'`)
 	wantJobs(t, exitOK, `^job @nightly is paused .* \(election background-leader\)\n$`, "pause", "@nightly")
 	t.Setenv("LEADER_EXPORTER_ELECTION", "billing")
-	wantJobs(t, exitFailed, `another election: set --election to background-leader\n$`, "pause", "invoices")
+	wantJobs(t, exitFailed, `another service's: only if it is yours, set --election to background-leader\n$`,
+		"pause", "invoices")
 	wantJobs(t, exitOK, `^job sweep is paused .* \(election billing\)\n$`, "pause", "sweep")
 	wantJobs(t, exitOK, `(?s)\ninvoices +background-leader +overdue.*\nsweep +background-leader +overdue.*`+
 		`\nsweep +billing +paused`)
