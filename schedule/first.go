@@ -52,7 +52,7 @@ func (j *Job) reportLeftOut(term context.Context, r row, now time.Time) {
 	j.runner.Logger.WarnContext(term, "background job is new, and leaves out a due time from before this replica led",
 		slog.String("loop", j.config.Name), slog.Time("due", due.In(j.config.Location)),
 		slog.String("hint", "only if no other replica or scheduler has done that work, "+
-			"run the job with leader-exporter jobs run, or schedule.RunNow"))
+			"use leader-exporter jobs run, or schedule.RunNow: that run gets the present time as its due time"))
 }
 
 // watchForRow looks for the row while the replica is a standby, until the replica has seen it or ctx ends. Only then

@@ -46,15 +46,11 @@ type service struct {
 	term     context.Context //nolint:containedctx // It lasts as long as the test.
 }
 
-// withEachDriver runs the test for the named drivers, or for all.
-func withEachDriver(t *testing.T, test func(*testing.T, *service), drivers ...string) {
+func withEachDriver(t *testing.T, test func(*testing.T, *service)) {
 	t.Helper()
 	t.Parallel()
-	if len(drivers) == 0 {
-		drivers = []string{pgxDriver, libPQ, tracedPgx}
-	}
 
-	for _, driver := range drivers {
+	for _, driver := range []string{pgxDriver, libPQ, tracedPgx} {
 		t.Run(driver, func(t *testing.T) {
 			t.Parallel()
 			test(t, newService(t, pgtest.Database(t), driver))

@@ -50,7 +50,7 @@ func RunSQL(ctx context.Context, db *sql.DB, options *sql.TxOptions, fn func(*sq
 
 	conn, tx, err := beginSQL(forDriver, db, options)
 	if err != nil {
-		return withCause(ctx, err)
+		return withCause(ctx, fmt.Errorf("leader: get a connection and begin transaction: %w", err))
 	}
 
 	// This runs when ctx ends, so that a function that hangs keeps neither its rows nor its connection. The deferred
