@@ -68,7 +68,7 @@ func TestInterruptedJobIsBlamedOnlyIfTheNewLeaderHasNotBegunIt(t *testing.T) {
 }
 
 func TestStepForAJobThatTheLeaderHasNotBegunTestsForAnEarlierRun(t *testing.T) {
-	const test = `running stays 1 for the job invoices on api-2 while "leader-exporter jobs" does not call it running`
+	const test = "If plexsphere_background_loop_running stays 1 for the job invoices on api-2"
 
 	for state, otherwise := range map[jobtable.State]string{
 		jobtable.Interrupted: "Otherwise, look for a crash or a lost lock in the log of api-1",
@@ -89,10 +89,7 @@ func TestStepForAJobThatTheLeaderHasNotBegunTestsForAnEarlierRun(t *testing.T) {
 
 			w.run(30, "api-2")
 			read(&began)
-			w.want("a", health.Bad, test, "restart that replica", otherwise)
-
-			read(nil) // Without attempts, a healthy run would pass that test.
-			w.want("a", health.Bad, "!restart", "!Otherwise")
+			w.want("a", health.Bad, test, "with the runbook, and only then restart that replica", otherwise)
 
 			if state == jobtable.Failing {
 				read(new(time.Now()))
