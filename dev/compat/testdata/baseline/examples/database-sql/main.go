@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"log"
@@ -21,12 +22,13 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	db, err := sql.Open("pgx", os.Getenv("DATABASE_URL"))
+	db, err := sql.Open("pgx", os.Getenv("DATABASE_URL")) // without pool_… parameters, which the server would refuse
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer db.Close()
-	pool, err := pgxpool.New(ctx, os.Getenv("DATABASE_URL")) // it opens only the connections that the election needs
+	// BACKGROUND_URL may have those parameters. The pool opens only the connections that the election needs.
+	pool, err := pgxpool.New(ctx, cmp.Or(os.Getenv("BACKGROUND_URL"), os.Getenv("DATABASE_URL")))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -44,26 +46,9 @@ func main() {
 
 // payInterest commits only if this replica still leads.
 func payInterest(term context.Context, db *sql.DB) error {
-	// The end of term rolls the transaction back, but does not cancel its commit.
-	ctx, cancel := context.WithCancel(context.WithoutCancel(term))
-	defer cancel()
-	detach := context.AfterFunc(term, cancel)
-	defer detach()
-	tx, err := db.BeginTx(ctx, nil)
-	if err != nil {
+	return leader.BeginFuncSQL(term, db, nil, func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(term, `UPDATE accounts SET balance = balance * 1.01, paid = current_date
+			WHERE paid < current_date`)
 		return err
-	}
-	defer tx.Rollback() // does nothing after Commit
-	_, err = tx.ExecContext(term, `UPDATE accounts SET balance = balance * 1.01, paid = current_date
-		WHERE paid < current_date`)
-	if err != nil {
-		return err
-	}
-	if err := leader.GuardSQL(term, tx); err != nil {
-		return err
-	}
-	if !detach() {
-		return context.Canceled
-	}
-	return tx.Commit()
+	})
 }
