@@ -8,7 +8,9 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -71,7 +73,9 @@ func TestSessionIsEndedOutsideThePoolUnlessRefusedOrClosed(t *testing.T) {
 				return c.errOutside
 			},
 		}
-		term.Resigned.Store(c.isStopping)
+		if c.isStopping {
+			stop(term)
+		}
 
 		logs := &logtest.Lines{}
 		(&transaction{ctx: t.Context(), term: term, db: pool}).endSession("4711 1.5", slog.New(logs))
@@ -80,6 +84,68 @@ func TestSessionIsEndedOutsideThePoolUnlessRefusedOrClosed(t *testing.T) {
 		if outside != c.wantOutside || len(warnings) != c.wantWarnings {
 			t.Errorf("%s: %d connections outside the pool, and the log has %q", name, outside, logs.With(""))
 		}
+	}
+}
+
+func stop(term *termctx.Term) {
+	stopped := make(chan struct{})
+	close(stopped)
+	term.Stopped = stopped
+	term.Resigned.Store(true)
+}
+
+// R34: Refused logins do not use up the attempts. A stop ends the pauses, and soon afterwards the attempts.
+func TestAttemptsToEndASessionArePacedUntilAStop(t *testing.T) {
+	refuse := func(context.Context) error { return syscall.ECONNREFUSED }
+	hang := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+
+	for name, c := range map[string]struct {
+		login       func(context.Context) error
+		recoversAt  time.Duration
+		stopsAt     time.Duration
+		want        time.Duration
+		wantWarning bool
+	}{
+		"short refusal":       {refuse, 500 * time.Millisecond, time.Hour, time.Second, false},
+		"long refusal":        {refuse, 14 * time.Second, time.Hour, 15 * time.Second, false},
+		"lasting refusal":     {refuse, time.Hour, time.Hour, 15 * time.Second, true},
+		"stop during a pause": {refuse, time.Hour, 8 * time.Second, 8 * time.Second, true},
+		"lasting silence":     {hang, time.Hour, time.Hour, 62 * time.Second, true},
+		"stop during a login": {hang, time.Hour, 20 * time.Second, 22 * time.Second, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			send := func(ctx context.Context, _ string) error {
+				if time.Since(began) >= c.recoversAt {
+					return nil
+				}
+				return c.login(ctx)
+			}
+
+			config, err := pgxpool.ParseConfig("host=127.0.0.1 sslmode=disable")
+			if err != nil {
+				t.Fatal(err)
+			}
+			config.ConnConfig.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return nil, c.login(ctx) }
+			pool, err := pgxpool.NewWithConfig(t.Context(), config)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer pool.Close()
+
+			run, cancel := context.WithTimeout(t.Context(), c.stopsAt)
+			defer cancel()
+			term := &termctx.Term{
+				Interval: time.Minute, Stopped: run.Done(), SendOutsidePool: send,
+				End: func(uint32, int64) string { return "" },
+			}
+
+			logs := &logtest.Lines{}
+			(&transaction{ctx: t.Context(), term: term, db: pool}).endSession("4711 1.5", slog.New(logs))
+			if took := time.Since(began); took != c.want || (len(logs.With("WARN")) == 1) != c.wantWarning {
+				t.Errorf("%s: it returns after %v, and the log has %q", name, took, logs.With(""))
+			}
+		})
 	}
 }
 

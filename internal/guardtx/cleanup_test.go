@@ -150,3 +150,29 @@ func TestSessionsAreEndedOnOneConnectionOutsideThePool(t *testing.T) {
 	_ = blocker.Close(t.Context())
 	calls.Wait()
 }
+
+// R34: The term learns of the elector's stop even if it has ended before.
+func TestTermKnowsOfALaterStop(t *testing.T) {
+	t.Parallel()
+	var term *termctx.Term
+	t.Cleanup(func() { // The elector has stopped by now.
+		select {
+		case <-term.Stopped:
+		default:
+			t.Error("the term has missed the stop")
+		}
+	})
+
+	db := pgtest.Database(t)
+	elector, ctx := leadOn(t, db, db.Pool(t))
+	term = termctx.From(ctx)
+	if err := elector.StepDown(t.Context(), time.Hour); err != nil {
+		t.Fatal(err)
+	}
+
+	select {
+	case <-term.Stopped:
+		t.Error("a step-down counts as a stop")
+	default:
+	}
+}
