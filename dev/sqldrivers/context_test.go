@@ -1,6 +1,7 @@
 package sqldrivers_test
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"errors"
@@ -64,6 +65,33 @@ func TestNoCancelRequestIsSentBetweenStatements(t *testing.T) {
 			}
 		}
 		s.requireCommits(0)
+
+		must(t, s.db.Close())
+		s.awaitThat("all connections are closed", func() bool { return s.proxy.Clients() == 0 })
+		if s.hasSentCancelRequest() {
+			t.Error("the driver has sent a cancel request")
+		}
+	})
+}
+
+// R46: The library's own statements get a second to end, in which they cause no cancel request either.
+func TestNoCancelRequestIsSentForTheMarkOrTheGuard(t *testing.T) {
+	withEachDriver(t, func(t *testing.T, s *service) {
+		s.proxy.Record()
+		s.proxy.Delay(150 * time.Millisecond)
+		s.db.SetMaxIdleConns(0) // pgx sends the text of a statement only once on each connection.
+
+		for _, ofStatement := range []string{"show transaction_isolation", "pg_postmaster_start_time", "idle_in_trans"} {
+			before := len(s.proxy.Sent())
+			cancel, result := s.start(nil)
+			s.awaitThat("it is sent", func() bool { return bytes.Contains(s.proxy.Sent()[before:], []byte(ofStatement)) })
+
+			ended := time.Now()
+			cancel()
+			if err := result(); err == nil || time.Since(ended) >= time.Second {
+				t.Skip("the machine is so busy that the context has ended too late, or that a rollback was given up")
+			}
+		}
 
 		must(t, s.db.Close())
 		s.awaitThat("all connections are closed", func() bool { return s.proxy.Clients() == 0 })

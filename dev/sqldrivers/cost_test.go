@@ -2,12 +2,14 @@ package sqldrivers_test
 
 import (
 	"context"
+	"database/sql"
 	"regexp"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/plexsphere/leader-exporter/internal/termctx"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
@@ -38,8 +40,8 @@ func (s *service) updateWithGuardSQL(term context.Context) error {
 	return tx.Commit()
 }
 
-// R46: A healthy transaction sends what one with GuardSQL sends.
-func TestHealthyTransactionSendsNoFurtherStatement(t *testing.T) {
+// R46: Compared with GuardSQL, a transaction adds the mark, and the question for the level if it needs that.
+func TestHealthyTransactionAddsOnlyTheMark(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Cluster(t, pgserver.Options{Settings: pgtest.LogStatements()})
 	isPing := regexp.MustCompile(`^\s*(--.*)?$`) // Whether pgx sends one depends on the time.
@@ -57,10 +59,19 @@ func TestHealthyTransactionSendsNoFurtherStatement(t *testing.T) {
 			return sent
 		}
 
-		want := sentBy(func() error { return s.updateWithGuardSQL(s.term) })
-		got := sentBy(func() error { return s.update(s.term, nil) })
-		if diff := cmp.Diff(want, got); diff != "" || len(got) != 4 {
-			t.Errorf("%s sends %q:\n%s", driver, got, diff)
+		byHand := sentBy(func() error { return s.updateWithGuardSQL(s.term) })
+		commit := byHand[len(byHand)-1]
+		term := termctx.From(s.term)
+
+		for level, want := range map[sql.IsolationLevel][]string{
+			sql.LevelDefault:        {"show transaction_isolation", term.Mark, updateRow, term.LastGuard, commit},
+			sql.LevelReadCommitted:  {term.Mark, updateRow, term.LastGuard, commit},
+			sql.LevelRepeatableRead: byHand[1:],
+		} {
+			got := sentBy(func() error { return s.updateWith(s.term, &sql.TxOptions{Isolation: level}, nil) })
+			if diff := cmp.Diff(want, got[1:]); diff != "" || len(byHand) != 4 { // The first is the driver's BEGIN.
+				t.Errorf("%s sends %q at the level %s:\n%s", driver, got, level, diff)
+			}
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/plexsphere/leader-exporter/leader"
-	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
 // R46: The server refuses the transaction of a replica that has not noticed the end of its term.
@@ -23,7 +22,7 @@ func TestOnlyTheLeaderCommits(t *testing.T) {
 		err := s.update(ctx, func(*sql.Tx) error {
 			must(t, s.elector.StepDown(t.Context(), time.Hour))
 			s.await(`SELECT count(*) = 0 FROM pg_locks JOIN pg_database ON oid = database
-				WHERE locktype = 'advisory' AND datname = current_database()`)
+				WHERE locktype = 'advisory' AND mode = 'ExclusiveLock' AND datname = current_database()`)
 			return nil
 		})
 		if !errors.Is(err, leader.ErrLeadershipLost) {
@@ -90,12 +89,7 @@ func TestIgnoredErrorIsNamed(t *testing.T) {
 // R46: The error says what to remove, also in a test with a fake elector, which has no guard.
 func TestFunctionThatEndsItsTransactionFails(t *testing.T) {
 	withEachDriver(t, func(t *testing.T, s *service) {
-		fake := &leadertest.Elector{}
-		fake.Lead()
-		fakeTerm, cancel, _ := fake.Term(t.Context())
-		defer cancel()
-
-		for _, term := range []context.Context{s.term, fakeTerm} {
+		for _, term := range []context.Context{s.term, fakeTerm(t)} {
 			for name, end := range map[string]func(*sql.Tx) error{"Commit": (*sql.Tx).Commit, "Rollback": (*sql.Tx).Rollback} {
 				err := s.update(term, end)
 				if !strings.Contains(fmt.Sprint(err), "remove its calls") || errors.Is(err, leader.ErrCommitUnknown) {
@@ -105,8 +99,9 @@ func TestFunctionThatEndsItsTransactionFails(t *testing.T) {
 		}
 		s.requireCommits(2)
 
+		unmarked := &sql.TxOptions{Isolation: sql.LevelRepeatableRead}
 		for _, statement := range []string{"COMMIT", "ROLLBACK"} {
-			err := s.update(s.term, func(tx *sql.Tx) error {
+			err := s.updateWith(s.term, unmarked, func(tx *sql.Tx) error {
 				_, err := tx.ExecContext(s.term, statement)
 				must(t, err)
 				return nil

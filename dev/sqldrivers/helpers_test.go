@@ -19,6 +19,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/faultproxy"
 	"github.com/plexsphere/leader-exporter/internal/testing/pgserver/pgtest"
 	"github.com/plexsphere/leader-exporter/leader"
+	"github.com/plexsphere/leader-exporter/leader/leadertest"
 )
 
 const (
@@ -70,19 +71,37 @@ func newService(tb testing.TB, database *pgtest.DB, driver string) *service {
 	s.db = s.open(strings.Replace(database.DSN, address, s.proxy.Addr(), 1))
 	tb.Cleanup(s.proxy.Close)
 
-	s.elector, err = leader.New(leader.Config{
-		Pool: database.Pool(tb), CheckInterval: maxWait, Logger: slog.New(slog.DiscardHandler),
+	s.elect()
+	return s
+}
+
+// elect starts another elector, and waits for its term.
+func (s *service) elect() {
+	tb := s.tb
+	tb.Helper()
+
+	elector, err := leader.New(leader.Config{
+		Pool: s.database.Pool(tb), CheckInterval: maxWait, Logger: slog.New(slog.DiscardHandler),
 	})
 	must(tb, err)
 	stopped := make(chan error, 1)
-	go func() { stopped <- s.elector.Run(tb.Context()) }()
+	go func() { stopped <- elector.Run(tb.Context()) }()
 	tb.Cleanup(func() { <-stopped })
 
-	term, cancel, err := s.elector.Wait(tb.Context())
+	term, cancel, err := elector.Wait(tb.Context())
 	must(tb, err)
 	tb.Cleanup(cancel)
+	s.elector = elector
 	s.term = term
-	return s
+}
+
+func fakeTerm(t *testing.T) context.Context {
+	t.Helper()
+	fake := &leadertest.Elector{}
+	fake.Lead()
+	term, cancel, _ := fake.Term(t.Context())
+	t.Cleanup(cancel)
+	return term
 }
 
 // open returns a handle whose sessions have the application name "service".
@@ -102,7 +121,11 @@ func (s *service) open(dsn string) (db *sql.DB) {
 
 // update runs a transaction that updates the row, and then calls the function, which can be nil.
 func (s *service) update(ctx context.Context, then func(*sql.Tx) error) error {
-	return leader.BeginFuncSQL(ctx, s.db, nil, func(tx *sql.Tx) error {
+	return s.updateWith(ctx, nil, then)
+}
+
+func (s *service) updateWith(ctx context.Context, options *sql.TxOptions, then func(*sql.Tx) error) error {
+	return leader.BeginFuncSQL(ctx, s.db, options, func(tx *sql.Tx) error {
 		if _, err := tx.ExecContext(ctx, updateRow); err != nil || then == nil {
 			return err
 		}

@@ -85,7 +85,7 @@ func (x *transaction) work(ctx context.Context) pgx.Tx {
 // isReadCommitted reports whether each query gets its own snapshot, so that an early mark does no harm.
 func (x *transaction) isReadCommitted(ctx context.Context) bool {
 	var level string
-	err := x.Tx.QueryRow(ctx, "show transaction_isolation").Scan(&level)
+	err := x.Tx.QueryRow(ctx, showIsolation).Scan(&level)
 	return err == nil && level == string(pgx.ReadCommitted)
 }
 

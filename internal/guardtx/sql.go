@@ -6,11 +6,8 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/plexsphere/leader-exporter/internal/catch"
 	"github.com/plexsphere/leader-exporter/internal/termctx"
@@ -30,6 +27,9 @@ const sqlGrace = time.Second
 var errEndedByFn = errors.New("leader: the function has ended the transaction itself, " +
 	"so its work may have committed without the guard: remove its calls of Commit and Rollback, also from its SQL, " +
 	"and return nil to commit, or an error to roll back")
+
+var errRowsOpen = errors.New("leader: the transaction was rolled back, because its function has left Rows open: " +
+	"close them before it returns")
 
 // RunSQL is leader.BeginFuncSQL.
 func RunSQL(ctx context.Context, db *sql.DB, options *sql.TxOptions, fn func(*sql.Tx) error) error {
@@ -63,13 +63,17 @@ func RunSQL(ctx context.Context, db *sql.DB, options *sql.TxOptions, fn func(*sq
 	stopCleanUp := context.AfterFunc(ctx, func() { _ = cleanUp() })
 	defer stopCleanUp()
 
-	if err := ctx.Err(); err != nil {
+	identity, err := markSQLTx(forDriver, tx, options)
+	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return withCause(ctx, err)
 	}
 
 	err = catch.Readable(fn(tx))
+	if identity != "" {
+		err = explainLateMode(err)
+	}
 	if err == nil && ctx.Err() == nil {
-		err = GuardSQL(forDriver, tx)
+		err = conn.explainBusy(guardSQLTx(forDriver, tx, identity))
 	}
 	if err == nil && ctx.Err() == nil && stopAbort() && stopCleanUp() {
 		return commitSQL(conn, tx)
@@ -77,7 +81,7 @@ func RunSQL(ctx context.Context, db *sql.DB, options *sql.TxOptions, fn func(*sq
 
 	// The cause is read first, because one that comes during the rollback has not caused it.
 	err = withCause(ctx, cmp.Or(err, ctx.Err()))
-	if errors.Is(cleanUp(), sql.ErrTxDone) {
+	if errors.Is(cleanUp(), sql.ErrTxDone) { // Until now, only the function can have ended the transaction.
 		return fmt.Errorf("%w: %w", errEndedByFn, err)
 	}
 	return err
@@ -113,16 +117,4 @@ func commitSQL(conn sqlConn, tx *sql.Tx) error {
 	default:
 		return fmt.Errorf("%w: %w", ErrCommitUnknown, err)
 	}
-}
-
-// isRefusedCommit reports whether err proves that the server has rolled back.
-func isRefusedCommit(err error) bool {
-	if errors.As(err, new(*pgconn.PgError)) {
-		return IsServerError(err)
-	}
-
-	// Other drivers tell only the code. These classes are for a lost connection, and for a session or a server that
-	// ends. See "PostgreSQL Error Codes" in the manual.
-	code := sqlState(err)
-	return len(code) == 5 && !slices.Contains([]string{"08", "53", "57", "58", "XX"}, code[:2])
 }

@@ -73,6 +73,21 @@ func (c sqlConn) release(ctx context.Context) {
 	_ = c.Close()
 }
 
+// explainBusy replaces the guard's error if Rows are still open, because pgx then calls a healthy connection bad.
+func (c sqlConn) explainBusy(err error) error {
+	if c.pgx == nil || !errors.Is(err, sqldriver.ErrBadConn) {
+		return err
+	}
+
+	_ = c.Raw(func(any) error {
+		if c.pgx.IsBusy() {
+			err = errRowsOpen
+		}
+		return nil
+	})
+	return err
+}
+
 func (c sqlConn) isClosedByPgx() bool {
 	if c.pgx == nil {
 		return false
