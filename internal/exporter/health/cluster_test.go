@@ -192,18 +192,21 @@ func TestCardOfADeadServerNamesOnlyTheLeaderOfItsDatabase(t *testing.T) {
 	}
 }
 
-func TestTargetThatHasNeverAnsweredNamesALeaderOnlyIfItsDatabasesAreListed(t *testing.T) {
-	const leads = "api-2 leads on target b"
-	for databases, want := range map[string]string{"": "", "other": "", "db": leads, "*": leads + ", in database db"} {
-		inWorld(t, "a b", func(w *world, s ...*server) {
-			s[0].target.Locks[0].Databases = strings.Fields(databases)
-			w.run(5, down, "api-2")
+// A standby never shows the lock, so the exporter does not learn its database.
+func TestStandbyThatStopsHidesNoLeader(t *testing.T) {
+	inWorld(t, "a b", func(w *world, _ ...*server) {
+		w.run(5, "api-1", standby)
 
-			if got := w.card("a").Headline.Instead; got != want {
-				t.Errorf("for the databases %q, the card says %q, want %q", databases, got, want)
+		for range 2 {
+			w.run(5, "api-1", down)
+			w.want("a", health.Good, "api-1")
+			w.want("b", health.Unsure, "Cannot query target b", "!Unknown who leads")
+			if got, want := w.card("b").Headline.Instead, "api-1 leads on target a, in database db"; got != want {
+				t.Errorf("the card says %q, want %q", got, want)
 			}
-		})
-	}
+			w.restart()
+		}
+	})
 }
 
 // countingHistory counts the queries.
