@@ -67,13 +67,17 @@ func TestInterruptedJobIsBlamedOnlyIfTheNewLeaderHasNotBegunIt(t *testing.T) {
 	})
 }
 
-func TestStepForAJobThatTheLeaderHasNotBegunTestsForAnEarlierRun(t *testing.T) {
-	const test = "If plexsphere_background_loop_running stays 1 for the job invoices on api-2"
+func TestStepForAJobThatTheLeaderHasNotBegunEndsWithAnEarlierRun(t *testing.T) {
+	const rare = "If the job still does not start, check with the runbook whether an earlier run blocks it, and only " +
+		"then restart api-2"
 
-	for state, otherwise := range map[jobtable.State]string{
-		jobtable.Interrupted: "Otherwise, look for a crash or a lost lock in the log of api-1",
-		jobtable.Overdue:     "Otherwise, look in the log of api-2",
-		jobtable.Failing:     "Otherwise, fix the job invoices",
+	for state, common := range map[jobtable.State]string{
+		jobtable.Interrupted: "Look for a crash or a lost lock in the log of api-1, and see whether it was killed at its " +
+			"memory limit. Pause the job invoices only if it keeps crashing its process. ",
+		jobtable.Overdue: "Look in the log of api-2 for why the job invoices does not start. Remove the job only if the " +
+			"service no longer has it. ",
+		jobtable.Failing: "Fix the job invoices, whose error this command shows, and pause it meanwhile if it crashes " +
+			"its process. The leader api-2 has not tried it, so remove the job if the service no longer has it. ",
 	} {
 		inWorld(t, "a", func(w *world, _ ...*server) {
 			read := func(attempt *time.Time) {
@@ -89,11 +93,18 @@ func TestStepForAJobThatTheLeaderHasNotBegunTestsForAnEarlierRun(t *testing.T) {
 
 			w.run(30, "api-2")
 			read(&began)
-			w.want("a", health.Bad, test, "with the runbook, and only then restart that replica", otherwise)
+			if got := w.card("a").Advice.Text; got != common+rare {
+				t.Errorf("the step is\n%s, want\n%s", got, common+rare)
+			}
 
 			if state == jobtable.Failing {
+				w.want("a", health.Bad, "leader-exporter jobs remove", "leader-exporter jobs pause")
+
+				w.Jobs[0].Jobs[0].Running = true // The exporter may have seen the term only after this retry had begun.
+				w.want("a", health.Bad, "Fix the job invoices", "!restart", "!remove")
+
 				read(new(time.Now()))
-				w.want("a", health.Bad, "Fix the job invoices", "!restart")
+				w.want("a", health.Bad, "Fix the job invoices", "!restart", "!remove")
 			}
 		})
 	}
