@@ -29,11 +29,13 @@ type jobsCommand struct {
 	target, datname string
 	job             schedule.Ref
 	pauseFor        model.Duration
+	printsError     bool // The change needs the job's last error.
 
 	elections config.Elections
 	conn      *pgx.Conn
 	tables    jobtable.Tables
 	stored    jobtable.Job // the one to change, as it was before; zero if it could not be read
+	storedAt  time.Time    // when it was read, by the database's clock
 }
 
 // newJobs returns the command jobs with the commands below it.

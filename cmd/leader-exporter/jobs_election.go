@@ -42,7 +42,7 @@ func (c *jobsCommand) electionName(key string) string {
 // change, whose errors name the repair.
 func (c *jobsCommand) chooseElection(ctx context.Context) (string, error) {
 	preferred := c.job.Election == "" && c.elections.HasName()
-	all, _, err := c.tables.Read(ctx, c.conn.PgConn(), false)
+	all, now, err := c.tables.Read(ctx, c.conn.PgConn(), c.printsError)
 	if err != nil && preferred && len(c.elections) > 1 {
 		return "", fmt.Errorf("%w: name the election with --election", err)
 	}
@@ -65,6 +65,7 @@ func (c *jobsCommand) chooseElection(ctx context.Context) (string, error) {
 	switch {
 	case len(found) == 1:
 		c.stored = found[0]
+		c.storedAt = now
 		return c.stored.Election, nil
 	case len(found) > 1:
 		return "", fmt.Errorf("%w: %s", jobtable.ErrSeveralElections, c.electionNames(found))

@@ -82,6 +82,31 @@ func TestJobsRunRepairsAJobThatIsPlannedTooFarAhead(t *testing.T) {
 	wantJobs(t, exitOK, `\ninvoices +background-leader +ok`)
 }
 
+func TestJobsRemoveNamesTheOutstandingRun(t *testing.T) {
+	_, execute := storedJobs(t)
+	execute(schedule.AttemptsSQL)
+	const (
+		removed = "job invoices is removed (election background-leader)\n"
+		run     = "Its run for 2025-01-02T03:00:00Z had not succeeded. " +
+			"Check whether another job or scheduler has done that work.\n"
+		returns = "If your service still has it, it returns without its pause, and runs if it is due.\n"
+		due     = "'2025-01-02 03:00Z'"
+	)
+
+	for _, c := range []struct{ due, errorAt, want string }{
+		{due, "'2025-01-02 03:09Z'", run + "  last error at 2025-01-02T03:09:00Z: no tax rate\n"},
+		{due, "'2025-01-01 03:09Z'", run}, // That error belongs to an earlier run.
+		{due, "NULL", run},
+		{"now() + interval '1h'", "now()", ""},
+	} {
+		execute(`TRUNCATE plexsphere_schedule;
+			INSERT INTO plexsphere_schedule VALUES ('1886156915/1', 'invoices', '@daily', 'UTC', ` + c.due + `);
+			INSERT INTO plexsphere_schedule_attempts (election, name, error_at, error)
+			VALUES ('1886156915/1', 'invoices', ` + c.errorAt + `, 'no tax rate')`)
+		wantJobs(t, exitOK, "^"+regexp.QuoteMeta(removed+c.want+returns)+"$", "remove", "invoices")
+	}
+}
+
 func TestJobsChangesAJobWithAnotherDateStyle(t *testing.T) {
 	db, execute := storedJobs(t)
 	execute(schedule.AttemptsSQL + "; ALTER DATABASE " + db.Name + " SET DateStyle = German")

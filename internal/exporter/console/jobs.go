@@ -96,12 +96,30 @@ func printJob(table io.Writer, j jobtable.Job, election string) string {
 		Printf(&details, "  %s\n", LongRun(j))
 	}
 	if j.Error != "" || !j.ErrorAt.IsZero() {
-		Printf(&details, "  last error at %s: %s\n", Time(j.ErrorAt), j.Error)
+		printError(&details, j)
 	}
 
 	Printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%v\n",
 		name, election, state, Time(j.LastSuccess), Time(j.NextDue), cmp.Or(j.Replica, "-"), j.Failures, j.Missed)
 	return details.String()
+}
+
+func printError(w io.Writer, j jobtable.Job) {
+	Printf(w, "  last error at %s: %s\n", Time(j.ErrorAt), j.Error)
+}
+
+// PrintOutstanding names the run for which a removed job was due at the database's time now, if any, and its error. It
+// orders no run, because the job's new name or its old scheduler may have done the work.
+func PrintOutstanding(w io.Writer, j jobtable.Job, now time.Time) {
+	if j.NextDue.IsZero() || j.NextDue.After(now) {
+		return
+	}
+
+	Printf(w, "Its run for %s had not succeeded. Check whether another job or scheduler has done that work.\n",
+		Time(j.NextDue))
+	if !j.ErrorAt.Before(j.NextDue) {
+		printError(w, j)
+	}
 }
 
 // LongRun says what to do about a run that may hang.
