@@ -11,7 +11,7 @@ import (
 	"github.com/plexsphere/leader-exporter/internal/testing/rig"
 )
 
-// The commands of the guide silence one alert of one deployment in a real Alertmanager, and end the silence.
+// The commands of the guide silence one alert of one deployment in a real Alertmanager, and end only their silences.
 func TestSilenceOfTheGuideMutesOnlyTheFalsePage(t *testing.T) {
 	t.Parallel()
 	url := "http://" + rig.Alertmanager(t, "{route: {receiver: nobody}, receivers: [{name: nobody}]}").Address
@@ -36,8 +36,22 @@ func TestSilenceOfTheGuideMutesOnlyTheFalsePage(t *testing.T) {
 			return slices.Equal(silenced, want), out
 		})
 	}
-	id := shell(t, command("silence add")+`echo "$silence"`)
+	add, expire := command("silence add"), command("silence expire")
+
+	shell(t, add)
 	awaitSilenced("BackgroundLeaderMissing prod")
-	shell(t, command("silence expire"), "silence="+strings.TrimSpace(id))
+	shell(t, expire)
 	awaitSilenced()
+	shell(t, expire) // The silence can run out during a slow rollout.
+
+	// Another team moves too, and somebody else has silenced the same page.
+	others := strings.Fields(shell(t, replace(t, add, "deployment=prod", "deployment=prod-eu")+"\n"+
+		amtool+" silence add --author=other --comment=other alertname=BackgroundLeaderMissing deployment=prod"))
+	rollBack := replace(t, add, "--duration=1h", "--duration=7h")
+	shell(t, strings.Join([]string{add, rollBack, add, expire}, "\n"))
+
+	left := strings.Fields(shell(t, amtool+" silence query --quiet"))
+	if !slices.Equal(slices.Sorted(slices.Values(left)), slices.Sorted(slices.Values(others))) || len(others) != 2 {
+		t.Errorf("after a rollback and a second move, the silences are %q, want only %q", left, others)
+	}
 }
