@@ -196,6 +196,9 @@ func TestJobRunsAfterItsOldRowIsDeletedOrChosen(t *testing.T) {
 
 			await(t, s.DB, "SELECT count(*) > 0 FROM runs, handover WHERE runs.at > handover.at")
 			s.want("SELECT bool_and(due > last_due) FROM runs, handover WHERE runs.at > handover.at")
+			if warnings := r.logs.With("job is new"); len(warnings) > 0 {
+				t.Errorf("a job whose row was in another table counts as new: %q", warnings)
+			}
 		})
 	}
 }
