@@ -90,6 +90,7 @@ func TestPollsMeasureGaps(t *testing.T) {
 		"psql":                   {"H..PPPP..H", []int{7}, 7, 8, 0, VerdictNoReplica},
 		"partition":              {"H----H" + n("-", 20) + "..H", []int{12}, 12, 12, 0, VerdictSilent},
 		"slow replica":           {n("H"+n("-", 29), 4) + "H", nil, 0, 0, 0, ""},
+		"one short pause":        {n("H"+n("-", 29), 3) + "H---------H" + n("-", 29) + "H", nil, 0, 0, 0, ""},
 		"failed polls":           {"H..!!!!!!!..H", nil, 1, 3, 8, VerdictFree},
 		"no polls":               {"H..       ..H", nil, 1, 3, 8, VerdictFree},
 		"gap in two parts":       {"H.........!........H", []int{8}, 8, 16, 2, VerdictFree},
