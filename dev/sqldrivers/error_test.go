@@ -50,24 +50,15 @@ func TestFailedGuardBlamesNoCommit(t *testing.T) {
 	})
 }
 
-// R46: lib/pq names open Rows itself, whereas pgx's driver would report a bad connection.
+// R46: The connection is busy, but healthy.
 func TestOpenRowsAreNamed(t *testing.T) {
 	withEachDriver(t, func(t *testing.T, s *service) {
-		var ofDriver error
 		err := s.update(s.term, func(tx *sql.Tx) error {
-			_, err := tx.QueryContext(s.term, "SELECT generate_series(1, 2)") //nolint:rowserrcheck,sqlclosecheck // the fault
-			if s.driver == libPQ {
-				ofDriver = tx.QueryRowContext(s.term, "SELECT 1").Scan(new(int))
-			}
+			_, err := tx.QueryContext(s.term, "SELECT generate_series(1, 2)") //nolint:gocritic // The test leaves them open.
 			return err
 		})
-
-		want := "leader: the transaction was rolled back, because its function has left Rows open: " +
-			"close them before it returns"
-		if s.driver == libPQ {
-			want = guardFailed + fmt.Sprint(ofDriver)
-		}
-		requireText(t, err, want)
+		requireText(t, err, "leader: the transaction was rolled back, because its function has left Rows open: "+
+			"close them before it returns")
 
 		s.requireCommits(0)
 		must(t, s.update(s.term, nil))

@@ -110,7 +110,7 @@ func TestNoQueryPrecedesALockAboveReadCommitted(t *testing.T) {
 func TestSetTransaction(t *testing.T) {
 	const (
 		because   = ": BeginFuncSQL sends a query before your function, unless the level is above read committed: "
-		levelHint = because + "pass the isolation level in its options"
+		levelHint = because + "pass the isolation level in its options, which for DEFERRABLE is serializable"
 		writeHint = because + "pass it no ReadOnly option, and a sql.DB with default_transaction_read_only=off"
 	)
 	serializable := &sql.TxOptions{Isolation: sql.LevelSerializable}

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	sqldriver "database/sql/driver"
 	"errors"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -73,8 +74,12 @@ func (c sqlConn) release(ctx context.Context) {
 	_ = c.Close()
 }
 
-// explainBusy replaces the guard's error if Rows are still open, because pgx then calls a healthy connection bad.
+// explainBusy replaces the guard's error if Rows are still open. lib/pq then tells only by a text, and pgx calls a
+// healthy connection bad.
 func (c sqlConn) explainBusy(err error) error {
+	if err != nil && strings.Contains(err.Error(), "already a query being processed") {
+		return errRowsOpen
+	}
 	if c.pgx == nil || !errors.Is(err, sqldriver.ErrBadConn) {
 		return err
 	}

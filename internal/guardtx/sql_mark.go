@@ -71,7 +71,8 @@ func explainLateMode(err error) error {
 	case sqlState(err) != activeTransaction:
 		return err
 	case strings.Contains(err.Error(), "SET TRANSACTION"):
-		return fmt.Errorf("%w: %s: pass the isolation level in its options", err, because)
+		return fmt.Errorf("%w: %s: pass the isolation level in its options, which for DEFERRABLE is serializable",
+			err, because)
 	case strings.Contains(err.Error(), "read-write mode"):
 		return fmt.Errorf("%w: %s: pass it no ReadOnly option, and a sql.DB with default_transaction_read_only=off",
 			err, because)
