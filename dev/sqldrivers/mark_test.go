@@ -47,6 +47,34 @@ func TestNextLeaderEndsTheTransactionOfAFrozenOne(t *testing.T) {
 	})
 }
 
+// R46: The next leader must not end a session that is about to serve a request. A function that hangs cannot keep the
+// lock, as the test above shows.
+func TestLockIsReleasedAfterTheRollback(t *testing.T) {
+	withEachDriver(t, func(t *testing.T, s *service) {
+		const waitsAtMost = 250 * time.Millisecond
+		isWorking := make(chan struct{})
+		_, result := s.start(func(*sql.Tx) error {
+			close(isWorking)
+			<-s.term.Done()
+			return nil
+		})
+		<-isWorking
+		s.proxy.Delay(100 * time.Millisecond)
+
+		began := time.Now()
+		must(t, s.elector.StepDown(t.Context(), time.Hour))
+		if inUse := s.db.Stats().InUse; inUse > 0 && time.Since(began) < waitsAtMost {
+			t.Error("the lock was released before the rollback had ended")
+		}
+
+		_ = result()
+		s.requireCommits(0)
+		for call := range termctx.From(s.term).SQLCalls.Range {
+			t.Errorf("the elector still remembers %v", call)
+		}
+	})
+}
+
 // R46: The function of a replaced leader takes no lock that the next leader has already looked for.
 func TestReplacedLeaderDoesNotCallItsFunction(t *testing.T) {
 	withEachDriver(t, func(t *testing.T, s *service) {

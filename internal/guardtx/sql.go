@@ -33,15 +33,23 @@ var errRowsOpen = errors.New("leader: the transaction was rolled back, because i
 
 // RunSQL is leader.BeginFuncSQL.
 func RunSQL(ctx context.Context, db *sql.DB, options *sql.TxOptions, fn func(*sql.Tx) error) error {
-	if termctx.From(ctx) == nil {
+	term := termctx.From(ctx)
+	if term == nil {
 		return termctx.ErrNoTerm
+	}
+
+	forDriver, abort := context.WithCancel(context.WithoutCancel(ctx))
+	defer abort()
+
+	// This comes first, so that an elector that has ended ctx either waits for this call or finds that it does nothing.
+	if term.SQLCalls != nil {
+		term.SQLCalls.Store(forDriver, nil)
+		defer term.SQLCalls.Delete(forDriver)
 	}
 	if err := ctx.Err(); err != nil {
 		return withCause(ctx, err)
 	}
 
-	forDriver, abort := context.WithCancel(context.WithoutCancel(ctx))
-	defer abort()
 	stopAbort := context.AfterFunc(ctx, func() {
 		closesWithin(forDriver.Done(), sqlGrace)
 		abort()

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/jackc/pgx/v5"
 
@@ -58,6 +59,22 @@ func guardSQLTx(ctx context.Context, tx *sql.Tx, identity string) error {
 		return errEndedByFn
 	}
 	return err
+}
+
+// AwaitRollbacks returns when the calls in [termctx.Term.SQLCalls] have ended, or when ctx has.
+//
+// The next leader ends the session of each transaction that has a mark. If one rolls back at that moment, its pool or
+// its pooler may already have lent the session to a request, which then fails.
+func AwaitRollbacks(ctx context.Context, calls *sync.Map) {
+	for key := range calls.Range {
+		if call, isCall := key.(context.Context); isCall {
+			select {
+			case <-call.Done():
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
 }
 
 // explainLateMode says what to do if the server has refused a SET TRANSACTION because the mark has preceded it.
