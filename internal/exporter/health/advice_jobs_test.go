@@ -1,6 +1,7 @@
 package health_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -76,8 +77,9 @@ func TestStepForAJobThatTheLeaderHasNotBegunEndsWithAnEarlierRun(t *testing.T) {
 			"memory limit. Pause the job invoices only if it keeps crashing its process. ",
 		jobtable.Overdue: "Look in the log of api-2 for why the job invoices does not start. Remove the job only if the " +
 			"service no longer has it. ",
-		jobtable.Failing: "Fix the job invoices, whose error this command shows, and pause it meanwhile if it crashes " +
-			"its process. The leader api-2 has not tried it, so remove the job if the service no longer has it. ",
+		jobtable.Failing: "Fix the job invoices, and pause it meanwhile if it crashes its process. The leader api-2 has " +
+			"not tried it since it got the lock, so remove the job if the service no longer has it. This command shows " +
+			"its error",
 	} {
 		inWorld(t, "a", func(w *world, _ ...*server) {
 			read := func(attempt *time.Time) {
@@ -93,11 +95,15 @@ func TestStepForAJobThatTheLeaderHasNotBegunEndsWithAnEarlierRun(t *testing.T) {
 
 			w.run(30, "api-2")
 			read(&began)
-			if got := w.card("a").Advice.Text; got != common+rare {
-				t.Errorf("the step is\n%s, want\n%s", got, common+rare)
+			step := w.card("a").Advice
+			if state != jobtable.Failing && step.Text != common+rare {
+				t.Errorf("the step is\n%s, want\n%s", step.Text, common+rare)
 			}
 
 			if state == jobtable.Failing {
+				if step.Text != common || !strings.HasSuffix(step.Where, "_DSN. "+rare+".") {
+					t.Errorf("the step is %+v", step)
+				}
 				w.want("a", health.Bad, "leader-exporter jobs remove", "leader-exporter jobs pause")
 
 				w.Jobs[0].Jobs[0].Running = true // The exporter may have seen the term only after this retry had begun.
