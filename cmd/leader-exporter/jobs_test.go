@@ -87,7 +87,7 @@ func TestJobsRemoveNamesTheOutstandingRun(t *testing.T) {
 	execute(schedule.AttemptsSQL)
 	const (
 		removed = "job invoices is removed (election background-leader)\n"
-		run     = "Its run for 2025-01-02T03:00:00Z had not succeeded. " +
+		run     = "It had no successful run for 2025-01-02T03:00:00Z. " +
 			"Check whether another job or scheduler has done that work.\n"
 		returns = "If your service still has it, it returns without its pause, and runs if it is due.\n"
 		due     = "'2025-01-02 03:00Z'"

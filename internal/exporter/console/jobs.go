@@ -115,7 +115,7 @@ func PrintOutstanding(w io.Writer, j jobtable.Job, now time.Time) {
 		return
 	}
 
-	Printf(w, "Its run for %s had not succeeded. Check whether another job or scheduler has done that work.\n",
+	Printf(w, "It had no successful run for %s. Check whether another job or scheduler has done that work.\n",
 		Time(j.NextDue))
 	if !j.ErrorAt.Before(j.NextDue) {
 		printError(w, j)
