@@ -222,11 +222,15 @@ func (d *testDeployment) leaderLast(t *testing.T) []stack.ReplicaProcess {
 	t.Helper()
 	d.awaitLeader(t)
 	leader := d.Observe(t.Context()).Holder
-	replicas := slices.Clone(d.Replicas)
-	slices.SortFunc(replicas, func(a, b stack.ReplicaProcess) int {
-		return map[string]int{leader: 1}[a.Name] - map[string]int{leader: 1}[b.Name]
-	})
-	return replicas
+	var standbys, leaders []stack.ReplicaProcess
+	for _, r := range d.Replicas {
+		if r.Name == leader {
+			leaders = append(leaders, r)
+		} else {
+			standbys = append(standbys, r)
+		}
+	}
+	return append(standbys, leaders...)
 }
 
 func (d *testDeployment) stopReplicas(t *testing.T, replicas ...stack.ReplicaProcess) {
